@@ -75,11 +75,11 @@ def release(house, prometheus, tool, tmp_path):
         scraper.join()
 
 
-def test_an_upgrade_that_has_ended_is_not_awaited(release):
+def test_an_upgrade_that_has_ended_is_not_taken_for_a_pending_one(release):
     with release.break_web() as command:
         assert command.wait(120) == 0
-    release.await_phase("AwaitingApproval")
-    assert not release.has_waited()
+    status = release.await_phase("AwaitingApproval")
+    assert [step["action"] for step in status["plan"]["steps"]] == ["RollbackRollout"]
 
 
 def test_the_fix_is_planned_only_after_a_waiting_command_has_failed(release):
