@@ -33,6 +33,7 @@ def set_checksum(value):
 
 
 def roll_back(shop):
+    shop.world.helm.begin("shop", "store")
     shop.web.restore_template(shop.web.original, "helm")
 
 

@@ -42,6 +42,15 @@ class HelmRecords:
             release.deployed = len(release.versions) - 1
         release.versions[-1] = next(self._versions)
 
+    def begin(self, namespace: str, name: str) -> None:
+        """Add a revision, unless one was added since the last scrape. A write that only removes fields needs this."""
+        release = self._releases.setdefault((namespace, name), _Release())
+        if release.is_scraped:
+            release.is_scraped = False
+            release.versions.append(next(self._versions))
+            if not release.is_waiting:
+                self.finish(namespace, name)
+
     def scrape(self) -> Iterator[Scraped]:
         """Yield the version of each record."""
         for (namespace, name), release in self._releases.items():
@@ -52,14 +61,8 @@ class HelmRecords:
 
     def _record_write(self, event: WatchEvent) -> None:
         name = annotations_of(event.object).get(HELM_RELEASE)
-        if name is None or ((key := (event.key[0], name)) in self._releases and not _is_helm_write(event)):
-            return
-        release = self._releases.setdefault(key, _Release())
-        if release.is_scraped:
-            release.is_scraped = False
-            release.versions.append(next(self._versions))
-            if not release.is_waiting:
-                self.finish(*key)
+        if name is not None and ((event.key[0], name) not in self._releases or _is_helm_write(event)):
+            self.begin(event.key[0], name)
 
 
 def _is_helm_write(event: WatchEvent) -> bool:
