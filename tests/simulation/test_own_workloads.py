@@ -84,11 +84,11 @@ def test_doctor_and_rehearse_give_the_same_advice_for_a_managed_workload(load, i
     web = workload(labels=FLUX)  # Operators copy the labels of their custom resource.
     owner = {"apiVersion": "monitoring.coreos.com/v1", "kind": "Prometheus", "name": "k8s", "uid": "1"}
     web["metadata"]["ownerReferences"] = [owner | {"controller": True}] if is_owned else []
-    inputs = load(POLICY, yaml.safe_dump(web)).inputs
+    inputs = load(POLICY + "  gitOps: Propose", yaml.safe_dump(web)).inputs
     result = run_trial(compose("missing-image", inputs=inputs), inputs)
     assert (result.fixable, result.verdict, result.violations) == (False, Verdict.UNTOUCHED, ())
     (block,) = (block for block in result.blocks if block.deciding)
-    (blocker,) = asyncio.run(preview(deploy(web))).workloads[0].outages["badRelease"].blockers
+    (blocker,) = asyncio.run(preview(deploy(web, gitOps="Propose"))).workloads[0].outages["badRelease"].blockers
     assert ("Argo CD or Flux" not in blocker.advice) == ("Prometheus k8s" in blocker.message) == is_owned
     assert (block.reason, block.field) == (blocker.reason, field)
     assert block.message == f"{blocker.message} → {blocker.advice}"
