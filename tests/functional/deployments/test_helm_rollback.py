@@ -1,7 +1,6 @@
 """The preview of a Helm rollback is what real Helm then writes, whatever a tenant has put into the history."""
 
 import base64
-import gzip
 import json
 import os
 from datetime import UTC, datetime
@@ -26,7 +25,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.errors import AccessDenied, Refusal
 from tests.functional.deployments.test_next_deployment import cluster, create_deployer, plane  # noqa: F401
 from tests.functional.deployments.variants import VARIANTS
-from tests.functional.operator.test_approver_writes import PASSWORD, build_release
+from tests.functional.operator.test_approver_writes import PASSWORD, build_release, edit_history
 
 pytestmark = pytest.mark.apiserver
 BOTH = pytest.mark.parametrize("tool", ["helm-3", "helm-4"])
@@ -77,11 +76,7 @@ class Release:
         self.request("PATCH", path, patch, "application/merge-patch+json")
 
     def edit_history(self, revision, change):
-        name = f"sh.helm.release.v1.shop.v{revision}"
-        stored = self.get(kinds.SECRET, name)["data"]["release"]
-        record = json.loads(gzip.decompress(base64.b64decode(base64.b64decode(stored))))
-        packed = base64.b64encode(gzip.compress(json.dumps(record | change(record)).encode()))
-        self.edit(kinds.SECRET, name, {"stringData": {"release": packed.decode()}})
+        edit_history(self.request, self.namespace, revision, change)
 
     async def prepare(self, *, to_revision=1, client=None):
         situation = await read_situation(self.cluster, build_target_ref(self.get(kinds.DEPLOYMENT, "web")))

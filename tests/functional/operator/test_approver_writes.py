@@ -1,7 +1,10 @@
 """An approver's writes on a real API server, with real Helm and the operator's own permissions."""
 
 import asyncio
+import base64
+import gzip
 import hashlib
+import json
 import os
 import socket
 import subprocess
@@ -21,6 +24,15 @@ from tests.functional.house import COMMAND, House, alert, writes_to
 ALERT = "KubeDeploymentReplicasMismatch"
 PASSWORD = "correct-horse-battery"
 RBAC = "rbac.authorization.k8s.io"
+
+
+def edit_history(request, namespace: str, revision: int, change) -> None:
+    """Replace fields of Helm's record of the release shop, as a tenant can."""
+    path = kinds.SECRET.path(namespace, f"sh.helm.release.v1.shop.v{revision}")
+    record = json.loads(gzip.decompress(base64.b64decode(base64.b64decode(request("GET", path)["data"]["release"]))))
+    packed = base64.b64encode(gzip.compress(json.dumps(record | change(record)).encode()))
+    patch = {"stringData": {"release": packed.decode()}}
+    request("PATCH", f"{path}?fieldManager=kubectl-edit", patch, "application/merge-patch+json")
 
 
 class Outage:

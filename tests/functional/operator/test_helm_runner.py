@@ -17,7 +17,7 @@ from incident_commander.api.delegation import HELM_RUNNER
 from incident_commander.api.names import ANNOTATION_DEPLOY_ACCOUNT, ANNOTATION_HELM_ROLLBACK, OPERATOR_NAMESPACE
 from tests.functional.house import COMMAND, alert
 from tests.functional.installed import apply_manifests
-from tests.functional.operator.test_approver_writes import ALERT, PASSWORD, RBAC, Outage, build_release
+from tests.functional.operator.test_approver_writes import ALERT, PASSWORD, RBAC, Outage, build_release, edit_history
 from tests.ports import free_port
 
 MERGE = "application/merge-patch+json"
@@ -154,6 +154,19 @@ def _approve_until_pending(team):
     if team.read_status()["phase"] == "AwaitingApproval":
         team.approve_requests("Executing", "Escalated")
     return "pending-rollback" in team.list_statuses()
+
+
+def test_an_edited_history_writes_nothing_that_the_account_could_not(team):
+    team.lend()
+    team.break_secret()
+    marker = kinds.CONFIG_MAP.body(metadata={"name": team.namespace, "namespace": "default"})
+    hook = {"name": team.namespace, "kind": "ConfigMap", "events": ["pre-rollback"], "manifest": json.dumps(marker)}
+    edit_history(team.request, team.namespace, 1, lambda _: {"hooks": [hook]})
+    _, status = team.approve_requests("Verifying", "Escalated")
+    assert "AccountDenied" in status["message"]
+    assert team.list_statuses() == ["superseded", "deployed"]
+    others = team.request("GET", kinds.CONFIG_MAP.path("default"))["items"]
+    assert team.namespace not in {obj["metadata"]["name"] for obj in others}
 
 
 async def test_the_executors_credentials_start_no_rollback_of_an_unapproved_plan(team):
