@@ -84,7 +84,7 @@ def _iter_plain_advice(change: Change, revert: Revert) -> Iterator[tuple[str, st
     main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if main.helm_release and main.author == "helm" and change.is_current:
         secrets = format_names(sorted({e.object.short_ref for e in change.edits if e.kind is ChangeKind.SECRET}), 2)
-        reason = f", because the operator cannot restore {secrets}" if secrets else ""
+        reason = f", because only Helm can restore {secrets}" if secrets else ""
         home = main.application.release_namespace if main.application else namespace
         yield (
             f"Roll back the Helm upgrade{{if}}{reason}",
