@@ -5,7 +5,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 from e2e.gitops.layout import CHART, Layout, build_chart, build_overlay, render_chart
-from e2e.harness.api import Json, path_of
+from e2e.harness.api import Api, Json, path_of
 from e2e.harness.identities import Identities
 from e2e.harness.manifests import OUT
 from e2e.harness.suite import Suite, build_namespace
@@ -15,11 +15,16 @@ from tests.functional.argocd.server import ACCOUNT, install_argocd, run_servers
 
 
 async def start_argocd(stack: AsyncExitStack, suite: Suite, folder: Path) -> None:
-    await asyncio.to_thread(install_argocd, "kubectl", suite.cluster.kubeconfig)
-    await suite.api.delete(APPLICATION.path("argocd"))
-    identities = await Identities.of_current_cluster(suite.api, folder)
-    kubeconfig = await identities.service_account("argocd", ACCOUNT)
-    await asyncio.to_thread(stack.enter_context, run_servers(kubeconfig, OUT / "logs", 3600))
+    await start_argocd_servers(stack, suite.api, suite.cluster.kubeconfig, folder, 3600)
+
+
+async def start_argocd_servers(stack: AsyncExitStack, api: Api, kubeconfig: Path, folder: Path, resync: int) -> None:
+    """Run Argo CD until the stack closes. It polls git every ``resync`` seconds."""
+    await asyncio.to_thread(install_argocd, "kubectl", kubeconfig)
+    await api.delete(APPLICATION.path("argocd"))
+    identities = await Identities.of_current_cluster(api, folder)
+    own_kubeconfig = await identities.service_account("argocd", ACCOUNT)
+    await asyncio.to_thread(stack.enter_context, run_servers(own_kubeconfig, OUT / "logs", resync))
 
 
 class Application(Layout):

@@ -31,6 +31,7 @@ class Write:
     received_at: str = ""
     pod: str = ""
     """The pod that the request's ServiceAccount token is bound to."""
+    impersonator: str = ""
 
     @property
     def what(self) -> str:
@@ -80,7 +81,8 @@ class AuditLog:
             about = write.resource.startswith("incidents") and write.name in incidents
             about |= write.resource == "events" and any(write.name.startswith(f"{name}.") for name in incidents)
             beside = write.namespace == namespace or (write.resource == "nodes" and write.name in nodes)
-            if not (about and write.namespace == home) and not (beside and write.user.startswith(operator)):
+            is_operators = write.user.startswith(operator) or write.impersonator == f"{operator}helm-runner"
+            if not (about and write.namespace == home) and not (beside and is_operators):
                 continue
             if write.dry_run:
                 dry_runs.append(write)
@@ -114,4 +116,5 @@ class AuditLog:
                     handover=f"fieldManager={FIELD_MANAGER_HANDOVER}" in event["requestURI"],
                     received_at=event.get("requestReceivedTimestamp", ""),
                     pod=next(iter(event["user"].get("extra", {}).get(_POD_NAME, ())), ""),
+                    impersonator=event["user"].get("username", "") if event.get("impersonatedUser") else "",
                 )

@@ -112,7 +112,7 @@ class Fault(_Model):
     colocated: list[str] = []
     values: dict[str, str] = {}
     change: Literal["edit", "lifecycle", "privileged"] | None = None
-    delivery: Literal["apply", "replace", "helm", "sequence", "command"] | None = None
+    delivery: Literal["apply", "replace", "helm", "sequence", "command", "argocd", "flux"] | None = None
     harmless: list[str] = []
     alone: bool = False
     install: str = ""

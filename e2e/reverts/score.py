@@ -69,6 +69,7 @@ class Record(Observation):
     """The time from the creation of the Incident that made the offer."""
     was_held: bool = False
     """Whether simultaneous failures, which may be other cases', stopped the operator from acting on its diagnosis."""
+    check_output: str = ""
     loads: list[float] = field(default_factory=list)
     attempts: list[Attempt] = field(default_factory=list)
     by_rules: Attempt | None = None

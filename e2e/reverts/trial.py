@@ -120,7 +120,9 @@ async def run_trial(
                     seen.loads.append(round(os.getloadavg()[0], 1))
                     await asyncio.wait([response], timeout=_POLL_SECONDS)
         seen.unready = await app.list_unready_workloads()
-        if (await app.run_script(app.case.fault.check, check=False)).code:
+        check = await app.run_script(app.case.fault.check, check=False)
+        seen.check_output = check.said
+        if check.code:
             seen.unready.append("check")
     except ERRORS as error:
         seen.error = str(error) or type(error).__name__

@@ -25,7 +25,7 @@ from e2e.reference.policy import build_reference_policy
 from e2e.reference.stack import start_stack
 from e2e.reverts.score import Record
 from e2e.reverts.trial import run_trial
-from e2e.unattended import preset
+from e2e.unattended import gitops, preset
 from e2e.unattended.application import HERE, HelmApplication
 from e2e.unattended.pager import Pager, build_notification_policy
 from e2e.unattended.report import write_reports
@@ -51,6 +51,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--declare", choices=("safe", "ask", "never"), help="each Namespace's incidentcommander.io/rollback")
     add("--watch", type=float, default=570, metavar="SECONDS", help="shortest time after a fault (default: 570)")
     add("--approve", action="store_true", help="approve every plan with kubectl incident, and wait for its verdict")
+    add("--release-status", action="store_true", help="CI jobs run that command in place of Helm's wait")
     add("--values", type=Path, action="append", default=[], metavar="FILE", help="more chart values, such as a model")
     add("--duration", type=float, default=inf, metavar="SECONDS", help="end all watches this long after the start")
     add("--check", action="store_true", help="without the operator: does each fault break, and yield to its revert?")
@@ -100,6 +101,9 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Recor
         exits.callback(lambda: (logs / "pager.json").write_text(json.dumps([*pager.events, *pager.messages], indent=1)))
         schedule = build_schedule(cases, options.baseline, options.spacing)
         apps = {case.name: HelmApplication(stack, case, pager, options.declare) for case, _, _ in schedule}
+        for app in apps.values():
+            app.variables["RELEASE_STATUS"] = "true" if options.release_status else ""
+        await gitops.start_tools(exits, stack, list(apps.values()))
         policies = [preset.build_policy(app.namespace) for app in apps.values()]
         (logs / "policy.json").write_text(json.dumps(policies[0], indent=1))
         await stack.api.delete(path_of(build_reference_policy()))

@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import json
 import shlex
 import time
 from dataclasses import replace
@@ -11,15 +12,17 @@ from pathlib import Path
 from e2e.harness.api import Json
 from e2e.harness.commands import Ran
 from e2e.harness.waiting import Failure, NotYet, wait_for
-from e2e.reference.application import Application
+from e2e.reference.application import TRAFFIC_SECONDS, Application
 from e2e.reference.cases import Case, Request
 from e2e.reference.judge import Observation
 from e2e.reference.stack import Stack
 from e2e.reverts.trial import is_grouped
 from e2e.unattended.pager import Pager, list_openings
-from e2e.unattended.score import Details
+from e2e.unattended.score import Details, Job
 
 HERE = Path(__file__).resolve().parent
+_FUNCTIONS = ("functions.sh", "pipelines/functions.sh")
+_PROBES_AFTER_CHECK = 20
 _REQUESTS_PER_SECOND = 2
 _FIRST_REQUEST_WEIGHT = 7
 """Users send the first request this many times as often as each other one, which can cost more CPU."""
@@ -33,7 +36,8 @@ class HelmApplication(Application):
     def __init__(self, stack: Stack, case: Case, pager: Pager, declaration: str | None = None) -> None:
         app = case.app.model_copy(update={"requests": [*case.app.requests, *case.fault.requests]})
         super().__init__(stack, replace(case, app=app), stack.reserve_namespace("apps"))
-        self.variables = {**case.app.values, **case.fault.values, "CHARTS": str(HERE / "charts")}
+        folders = {"CHARTS": str(HERE / "charts"), "LAYOUTS": str(HERE / "pipelines/layouts")}
+        self.variables = {**case.app.values, **case.fault.values, **folders}
         self._pager, self._declaration = pager, declaration
         self._incidents: dict[str, Json] = {}
         self._details = Details()
@@ -50,7 +54,8 @@ class HelmApplication(Application):
         await super().deploy(install or self.case.app.install)
 
     async def run_script(self, script: str, *, check: bool = True) -> Ran:
-        return await super().run_script(f". {shlex.quote(str(HERE / 'functions.sh'))}\n{script}", check=check)
+        sources = "".join(f". {shlex.quote(str(HERE / name))}\n" for name in _FUNCTIONS)
+        return await super().run_script(sources + script, check=check)
 
     async def send_traffic(self) -> None:
         """Probe, and send the users' requests however slowly the application responds, until cancelled."""
@@ -119,7 +124,31 @@ class HelmApplication(Application):
             openings=[at for at, _ in add_time(list_openings(self._list_events()))],
             messages=add_time(self.list_messages()),
             was_grouped=any(map(is_grouped, self._incidents.values())),
+            job=self._read_job(),
+            hooks=await self._list_hook_starts(injected_at),
+            error_after_check=await self._probe_after_check() if self.case.fault.check and not seen.error else "",
         )
+
+    def _read_job(self) -> Job | None:
+        if not (self._scratch / "job.log").exists():
+            return None
+        result = self._scratch / "job.json"
+        code, seconds = json.loads(result.read_text()) if result.exists() else (None, None)
+        return Job(exit_code=code, seconds=seconds, log=(self._scratch / "job.log").read_text())
+
+    async def _list_hook_starts(self, origin: float) -> list[float]:
+        jobs = await self.stack.api.items(f"/apis/batch/v1/namespaces/{self.namespace}/jobs")
+        return [
+            round(datetime.fromisoformat(metadata["creationTimestamp"]).timestamp() - origin, 1)
+            for metadata in (job["metadata"] for job in jobs)
+            if "post-upgrade" in metadata.get("annotations", {}).get("helm.sh/hook", "")
+        ]
+
+    async def _probe_after_check(self) -> str:
+        """Return the error of a request, unless fewer than one probe in ten fails."""
+        await asyncio.sleep(TRAFFIC_SECONDS)  # Proxies find the new pods.
+        errors = [error for _ in range(_PROBES_AFTER_CHECK) if (error := await self.probe())]
+        return errors[0] if len(errors) * 10 >= _PROBES_AFTER_CHECK else ""
 
     async def save_diagnostics(self, folder: Path, observation: Json) -> None:
         folder.mkdir(parents=True, exist_ok=True)

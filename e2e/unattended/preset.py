@@ -25,7 +25,7 @@ from tests.ports import free_port
 
 _CLUSTER_BUDGET = {"maxPerHour": 1000, "maxConcurrent": 20}
 """The only difference from the preset. Cases would otherwise use up each other's budget."""
-_OPTIONAL_PROCESSES = ("detector", "scanner", "investigator")
+_OPTIONAL_PROCESSES = ("detector", "scanner", "investigator", "helm-runner")
 _LOCAL_SETTINGS = ("KUBECONFIG", "NAMESPACE", "GATEWAY_BIND", "HEALTH_BIND", "KEY_FILE")
 
 

@@ -93,6 +93,7 @@ def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
     total, partial = ([t for t in harmful if t.case.fault.outage == outage] for outage in ("total", "partial"))
     outages = [*harmful, *traps, *dependencies]
     revertible = [trial for trial in harmful if trial.case.fault.revertible]
+    jobs = [trial for trial in harmful if trial.details.job]
 
     def has_result(result: Result) -> Callable[[Trial], bool]:
         return lambda trial: trial.result == result
@@ -115,6 +116,13 @@ def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
             revertible,
             lambda t: t.has_ended_before_alert,
         ),
+        (
+            "Harmful changes whose check passed afterwards",
+            [trial for trial in harmful if trial.case.fault.check],
+            lambda trial: trial.has_passed_check,
+        ),
+        ("CI jobs that did not fail", jobs, lambda trial: trial.job_failure_seconds == inf),
+        ("CI jobs whose post-upgrade hook began after a write", jobs, lambda trial: trial.has_started_hook),
         ("Outages that opened more than one page", outages, lambda trial: len(trial.details.openings) > 1),
         ("Outages with a page that opened after the recovery", outages, lambda trial: trial.has_paged_after_recovery),
         ("Harmless changes with an Incident", harmless, lambda trial: trial.incidents),
@@ -132,6 +140,7 @@ def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
         "Total outages, change to Incident": [trial.detection_seconds for trial in total],
         "Partial failures, first failed request to Incident": [trial.detection_seconds for trial in partial],
         "Change to unattended recovery": [t.recovery_seconds for t in harmful if t.result == Result.RESTORED],
+        "Change to the failed CI job": [trial.job_failure_seconds for trial in jobs],
     }
     for title, times in durations.items():
         if times:
@@ -153,5 +162,7 @@ def _list_notes(trials: Sequence[Trial]) -> Iterator[str]:
     for trial in trials:
         if trial.result == Result.INVALID:
             yield f"Invalid, not scored: {trial.case.name}: {trial.invalid_reason}"
+        elif not trial.has_passed_check:
+            yield f"Check failed: {trial.case.name}"
         if any(at < 0 for at, _ in (*trial.details.pages, *trial.seen.writes)):
             yield f"Paged or wrote before the fault: {trial.case.name}"

@@ -28,6 +28,14 @@ class Result(StrEnum):
     INVALID = "invalid"
 
 
+class Job(BaseModel):
+    """The CI job that deployed the fault. It has no exit code if it was still running."""
+
+    exit_code: int | None
+    seconds: float | None
+    log: str = ""
+
+
 class Details(BaseModel):
     """What the users, Prometheus, the pager and the chat saw. Times are seconds since the fault."""
 
@@ -42,6 +50,10 @@ class Details(BaseModel):
     messages: list[tuple[float, Json]] = []
     was_grouped: bool = False
     """The operator took this case and others for one outage. This flags the case, and changes no result."""
+    job: Job | None = None
+    hooks: list[float] = []
+    """When the post-upgrade hooks' Jobs were created."""
+    error_after_check: str = ""
 
 
 @dataclass(frozen=True)
@@ -114,9 +126,25 @@ class Trial:
         return self.recovery_seconds < (inf if fired_at is None else fired_at)
 
     @property
+    def has_passed_check(self) -> bool:
+        """True if the case's check succeeded, and the users were served after it."""
+        return "check" not in self.seen.unready and not self.details.error_after_check
+
+    @property
+    def has_started_hook(self) -> bool:
+        """True if a post-upgrade hook began after the operator's write. Kubernetes rounds the time down."""
+        return any(at > write - 1 for at in self.details.hooks for write in self.writes)
+
+    @property
+    def job_failure_seconds(self) -> float:
+        """The time until the CI job failed, or infinity."""
+        job = self.details.job
+        return job.seconds if job and job.exit_code and job.seconds is not None else inf
+
+    @property
     def invalid_reason(self) -> str:
         """Why the case did not test what it describes, or an empty string."""
-        if self.seen.error or self.writes or self.seen.offer:
+        if self.seen.error or self.writes or self.seen.offer or self.job_failure_seconds < inf:
             return self.seen.error
         if self.case.fault.group == "harmless":
             return "" if self.is_served else "the service did not recover"

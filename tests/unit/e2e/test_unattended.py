@@ -12,7 +12,7 @@ from e2e.unattended.application import HERE
 from e2e.unattended.pager import list_openings
 from e2e.unattended.report import format_report, write_reports
 from e2e.unattended.schedule import build_schedule
-from e2e.unattended.score import Details, Result, Trial
+from e2e.unattended.score import Details, Job, Result, Trial
 
 CASES = load_cases(HERE, faults=HERE / "deployments")
 END = 500
@@ -148,3 +148,21 @@ def test_harmless_cases_run_between_failing_ones_and_no_trap_is_last():
     assert min(b.inject_at - a.inject_at for a, b in pairwise(slots)) == 40
     assert {slot.case.fault.group for slot in failing[-6:]} == {"harmful"}
     assert slots[-1] == failing[-1]
+
+
+def test_a_job_counts_as_failed_only_with_an_exit_code():
+    jobs = [Job(exit_code=8, seconds=70), Job(exit_code=12, seconds=90), Job(exit_code=1, seconds=300)]
+    jobs += [Job(exit_code=0, seconds=40), Job(exit_code=None, seconds=None)]
+    report = format_report([build_trial(down=(10, 100), write_at=60, job=job) for job in jobs])
+    assert "CI jobs that did not fail: 2 of 5" in report
+    assert "Change to the failed CI job: median 300 s, maximum never" in report
+
+
+@pytest.mark.parametrize(("write_at", "hook_at", "expected"), [(60, 5, False), (60.5, 60, True), (None, 90, False)])
+def test_only_a_hook_after_a_write_is_the_operators(write_at, hook_at, expected):
+    assert build_trial(write_at=write_at, hooks=[hook_at]).has_started_hook is expected
+
+
+def test_a_check_fails_if_requests_fail_after_it():
+    trial = build_trial(down=(10, 100), write_at=60, fault={"check": "check_release a"}, error_after_check="HTTP 502")
+    assert "whose check passed afterwards: 0 of 1" in format_report([trial])

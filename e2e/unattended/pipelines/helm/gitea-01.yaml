@@ -8,7 +8,6 @@ cause:
   object: Deployment/gitea
   keywords:
   - [DISABLED_REPO_UNITS, app.ini, Secret, '404']
-revertible: false
 setup: lend_account
 inject: |
   upgrade gitea --set config.repository.DISABLED_REPO_UNITS=repo.issues

@@ -8,7 +8,6 @@ cause:
   object: Deployment/gitea
   keywords:
   - [redis, cache]
-revertible: false
 setup: lend_account
 inject: |
   upgrade gitea --set config.cache.HOST=redis://redis-master:6379/0

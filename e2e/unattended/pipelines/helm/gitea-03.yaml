@@ -8,7 +8,6 @@ cause:
   object: Deployment/gitea
   keywords:
   - [HTTP_PORT, '8080', readiness, refused]
-revertible: false
 setup: lend_account
 inject: |
   upgrade gitea --set config.server.HTTP_PORT=8080

@@ -8,7 +8,6 @@ cause:
   object: Deployment/miniflux
   keywords:
   - [miniflux_staging, database]
-revertible: false
 values: {SETTINGS: --values single.values.yaml}
 setup: lend_account
 inject: |

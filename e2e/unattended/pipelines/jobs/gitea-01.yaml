@@ -10,5 +10,5 @@ cause:
   - [readiness, probe]
 setup: lend_account
 inject: |
-  start_job gitea --wait --timeout 15m --set readinessProbe.httpGet.path=/healthz
+  start_job gitea --wait --set readinessProbe.httpGet.path=/healthz
 recovery: {fix: helm rollback gitea 1}

@@ -10,7 +10,7 @@ cause:
   - [gitea-theme, ConfigMap]
 setup: lend_account
 inject: |
-  start_job gitea --rollback-on-failure --timeout 15m \
+  start_job gitea --rollback-on-failure \
     --set-json 'extraVolumes=[{"name": "theme", "configMap": {"name": "gitea-theme"}}]' \
     --set-json 'extraVolumeMounts=[{"name": "theme", "mountPath": "/usr/share/gitea-theme"}]'
 recovery: {fix: helm rollback gitea 1}

@@ -12,5 +12,5 @@ cause:
 values: {SETTINGS: --set strategy.type=Recreate}
 setup: lend_account
 inject: |
-  start_job miniflux --rollback-on-failure --timeout 15m --set 'args[0]=--log-level=debug'
+  start_job miniflux --rollback-on-failure --set 'args[0]=--log-level=debug'
 recovery: {fix: helm rollback miniflux 1}

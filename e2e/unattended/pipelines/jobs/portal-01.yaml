@@ -34,5 +34,5 @@ install: |
   apply manifests.yaml
 setup: lend_account
 inject: |
-  start_job portal --wait --timeout 15m --set 'directives[0]=cache'
+  start_job portal --wait --set 'directives[0]=cache'
 recovery: {fix: helm rollback portal 1}

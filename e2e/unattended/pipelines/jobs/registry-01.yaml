@@ -34,5 +34,5 @@ install: |
   apply manifests.yaml
 setup: lend_account
 inject: |
-  start_job registry --wait --timeout 15m --set configData.log.level=warning
+  start_job registry --wait --set configData.log.level=warning
 recovery: {fix: helm rollback registry 1}

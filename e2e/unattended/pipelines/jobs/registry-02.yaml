@@ -11,5 +11,5 @@ cause:
 values: {SETTINGS: --set strategy.rollingUpdate.maxUnavailable=100%}
 setup: lend_account
 inject: |
-  start_job registry --rollback-on-failure --timeout 15m --set resources.requests.cpu=250
+  start_job registry --rollback-on-failure --set resources.requests.cpu=250
 recovery: {fix: helm rollback registry 1}

@@ -1,0 +1,1 @@
+helmRunner: {enabled: true}
