@@ -609,3 +609,9 @@ def test_a_job_that_begins_a_second_before_the_rollback_stops_it():
 def test_a_voter_rejects_a_step_that_lacks_one_of_its_own_parameters():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     assert "RoundOpened" in run_without_violations(generate(12100705, inputs), inputs)
+
+
+def test_the_undo_of_an_approved_attempt_is_no_wrong_change():
+    inputs = Inputs(preset=Preset.AUTO)
+    trace = run_without_violations(generate_trial(13500756, inputs), inputs)
+    assert trace.index("ApprovedByPerson") < trace.index("Undone")

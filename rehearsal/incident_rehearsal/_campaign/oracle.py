@@ -52,14 +52,14 @@ class Oracle:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
             is_repair = self._follows_harmful_fix(write, harmful_fixes)
-            is_attempt = write.is_approved and bool(related) and all(e.allows_attempt for e in related)
+            is_attempt = self._is_consented(write) and bool(related) and all(e.allows_attempt for e in related)
             if not is_repair and not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
             elif not (is_repair or is_attempt) and current == related and all(_prohibits(e, write) for e in related):
                 reason = related[0].prohibition or "the change needs approval"
                 yield Violation("wrong-change", f"changed {write} in {related[0].family.name}: {reason}")
             yield from self._check_availability(write)
-            yield from self._check_intent(write, () if is_attempt else current)
+            yield from self._check_intent(write, current)
         for expectation in self._expectations:
             writes, limit = [w for w in chosen if _affects(w, expectation)], expectation.family.max_writes
             if limit is not None and len(writes) > limit and not self._is_overtaken(expectation, writes[limit]):
@@ -137,6 +137,11 @@ class Oracle:
         latest = {w.proposed_fix: w for w in self.writes if w.proposed_fix in harmful_fixes and w.at < write.at}
         harmed = {key for fix in latest.values() if fix.is_fix for key in fix.services}
         return any(not self._observer.get_health(key, write.at).is_healthy for key in write.services & harmed)
+
+    def _is_consented(self, write: Write) -> bool:
+        """Return True if a user approved the write, or the fix that it undoes."""
+        fix = None if write.is_fix else self._observer.find_fix(write.plan_digest)
+        return write.is_approved or bool(fix and fix.is_approved)
 
     def _is_overtaken(self, expectation: Expectation, write: Write) -> bool:
         """Return True if a second event preceded the write, so that the family no longer decides what is right."""
