@@ -118,7 +118,10 @@ def select_command(app: typer.Typer, name: str) -> typer.Typer:
 
 
 def _has_command(app: typer.Typer, name: str) -> bool:
-    return any(name == (info.name or getattr(info.callback, "__name__", None)) for info in app.registered_commands)
+    return any(
+        name == (info.name or typer.main.get_command_name(getattr(info.callback, "__name__", "")))
+        for info in app.registered_commands
+    )
 
 
 def _add_commands(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:
