@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from e2e.harness.grants import Right, asked
+from incident_commander.api.delegation import HELM_RUNNER
 from incident_commander.api.names import FIELD_MANAGER_HANDOVER
 
 _MUTATING = frozenset({"create", "update", "patch", "delete", "deletecollection"})
@@ -81,7 +82,7 @@ class AuditLog:
             about = write.resource.startswith("incidents") and write.name in incidents
             about |= write.resource == "events" and any(write.name.startswith(f"{name}.") for name in incidents)
             beside = write.namespace == namespace or (write.resource == "nodes" and write.name in nodes)
-            is_operators = write.user.startswith(operator) or write.impersonator == f"{operator}helm-runner"
+            is_operators = write.user.startswith(operator) or write.impersonator == operator + HELM_RUNNER
             if not (about and write.namespace == home) and not (beside and is_operators):
                 continue
             if write.dry_run:

@@ -114,10 +114,9 @@ class HelmApplication(Application):
         def add_time(items: list[Json]) -> list[tuple[float, Json]]:
             return [(round(item["receivedAt"] - injected_at, 1), item) for item in items]
 
-        created = (datetime.fromisoformat(item["metadata"]["creationTimestamp"]) for item in self._incidents.values())
         self._details = Details(
             namespace=self.namespace,
-            incidents=sorted(round(at.timestamp() - injected_at, 1) for at in created),
+            incidents=sorted(_get_creation_time(item, injected_at) for item in self._incidents.values()),
             failed_requests=sorted(round(at - injected_at, 1) for at, error in self.responses if error),
             alert_fired_at=await self._query_first_alert(injected_at),
             pages=add_time(self.list_triggers()),
@@ -139,9 +138,9 @@ class HelmApplication(Application):
     async def _list_hook_starts(self, origin: float) -> list[float]:
         jobs = await self.stack.api.items(f"/apis/batch/v1/namespaces/{self.namespace}/jobs")
         return [
-            round(datetime.fromisoformat(metadata["creationTimestamp"]).timestamp() - origin, 1)
-            for metadata in (job["metadata"] for job in jobs)
-            if "post-upgrade" in metadata.get("annotations", {}).get("helm.sh/hook", "")
+            _get_creation_time(job, origin)
+            for job in jobs
+            if "post-upgrade" in job["metadata"].get("annotations", {}).get("helm.sh/hook", "")
         ]
 
     async def _probe_after_check(self) -> str:
@@ -164,3 +163,8 @@ class HelmApplication(Application):
         script = "kubectl logs --selector=app.kubernetes.io/name --all-containers --prefix --ignore-errors --tail=40"
         (folder / "pods.log").write_text((await self.run_script(script, check=False)).said)
         await super().save_diagnostics(folder, observation)
+
+
+def _get_creation_time(obj: Json, origin: float) -> float:
+    """Return the seconds from ``origin`` until the object was created."""
+    return round(datetime.fromisoformat(obj["metadata"]["creationTimestamp"]).timestamp() - origin, 1)

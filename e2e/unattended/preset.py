@@ -18,6 +18,7 @@ from e2e.harness.presets import build_suite_policy
 from e2e.harness.processes import Program
 from e2e.unattended.pager import Pager
 from incident_commander._processes.runtime.investigator import AUDIENCE
+from incident_commander.api.delegation import HELM_RUNNER
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.presets import set_path
 from incident_commander.settings import PREFIX
@@ -25,7 +26,7 @@ from tests.ports import free_port
 
 _CLUSTER_BUDGET = {"maxPerHour": 1000, "maxConcurrent": 20}
 """The only difference from the preset. Cases would otherwise use up each other's budget."""
-_OPTIONAL_PROCESSES = ("detector", "scanner", "investigator", "helm-runner")
+_OPTIONAL_PROCESSES = ("detector", "scanner", "investigator", HELM_RUNNER)
 _LOCAL_SETTINGS = ("KUBECONFIG", "NAMESPACE", "GATEWAY_BIND", "HEALTH_BIND", "KEY_FILE")
 
 

@@ -39,9 +39,10 @@ install_from_git() {
     git init --quiet --initial-branch main "$SCRATCH/git"
     cp -RL "$CHARTS/$2" "$SCRATCH/git/chart"
     echo "${3:-"{}"}" > "$SCRATCH/git/chart/base.yaml"
-    sed "s|[$]{RELEASE}|$2|g; s|[$]{GIT_URL}|$GIT_URL|g" "$LAYOUTS/$1.yaml" > "$SCRATCH/layout.yaml"
+    sed "s|[$]{NAMESPACE}|$NAMESPACE|g; s|[$]{RELEASE}|$2|g; s|[$]{GIT_URL}|$GIT_URL|g" \
+        "$LAYOUTS/$1.yaml" > "$SCRATCH/layout.yaml"
     push "$2" '{}'
-    apply "$SCRATCH/layout.yaml"
+    kubectl apply --filename "$SCRATCH/layout.yaml"
     kubectl wait "deployment/$2" --for=create --timeout 200s
     wait_for_rollout "deployment/$2"
 }
@@ -76,4 +77,4 @@ check_next_commit() {
 }
 
 # remove_layout: delete the objects of Argo CD or Flux.
-remove_layout() { sed "s/[$]{NAMESPACE}/$NAMESPACE/g" "$SCRATCH/layout.yaml" | kubectl delete --wait=false --filename=-; }
+remove_layout() { kubectl delete --wait=false --filename "$SCRATCH/layout.yaml"; }
