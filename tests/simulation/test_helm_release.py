@@ -46,6 +46,9 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
     ended = next(entry for entry in incident.status.timeline if entry.outcome is Outcome.REMEDIATED)
     notice = build_notice(incident, ended.serial, "Ended", world.clock.now())
     assert ("Helm release shop" in notice.wanted) is bool(release)
+    marks = [event for event in world.api.store.scan(kinds.EVENT) if event["reason"] == "PatchedOutsideHelm"]
+    assert [mark["involvedObject"]["uid"] for mark in marks] == ([target["metadata"]["uid"]] if release else [])
+    assert all(f"`helm rollback shop -n {incident.metadata.namespace}`" in mark["message"] for mark in marks)
 
 
 async def preview_leftovers(store: Store, name: str) -> str:

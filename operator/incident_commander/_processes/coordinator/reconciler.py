@@ -2,7 +2,7 @@
 
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any
@@ -10,7 +10,7 @@ from typing import Any
 import structlog
 from pydantic import ValidationError
 
-from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Telemetry
+from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Object, Telemetry
 from incident_commander._core.ports.cache import TTLCache
 from incident_commander._core.ports.freshness import require_fresh_reads
 from incident_commander._core.ports.status import write_incident_status, write_status
@@ -36,11 +36,11 @@ from incident_commander._processes.coordinator.snapshot.objects import snapshot_
 from incident_commander._processes.coordinator.snapshot.reads import Read
 from incident_commander._processes.coordinator.snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
 from incident_commander._processes.coordinator.status_patch import status_patch
-from incident_commander._processes.coordinator.transition import Announcement, Transition
+from incident_commander._processes.coordinator.transition import Transition
 from incident_commander._processes.coordinator.transition_metrics import count
 from incident_commander._processes.coordinator.view import CoordinatorSettings, View
 from incident_commander._reporting.history import feed
-from incident_commander._reporting.history.events import build_event
+from incident_commander._reporting.history.events import build_event, build_patch_events
 from incident_commander._reporting.history.timeline import last_serial
 from incident_commander._reporting.reports.verdicts import get_applied_attempt
 from incident_commander.api import kinds
@@ -245,8 +245,14 @@ class Coordinator:
             _log.info(entry.message, incident=incident.key, step=after.phase.value, reason=entry.reason)
         count(self._telemetry, incident, transition, view)
         await self._raise_suspicion(view, transition)
-        for announcement in transition.announcements:
-            await self._create_event(incident, announcement, last_serial(after.timeline))
+        now, key = self._context.clock.now(), str(last_serial(after.timeline))
+        for each in transition.announcements:
+            await self._create_event(
+                build_event(incident, each.reason, each.message, key=key, now=now, warning=each.warning)
+            )
+        if incident.status.phase is Phase.EXECUTING and after.phase is not Phase.EXECUTING:
+            for event in build_patch_events(incident, now):
+                await self._create_event(event)
 
     async def _unarchive(self, incident: Incident) -> bool:
         """Unarchive a reopened Incident so that it is listed after a restart. Return False if that is forbidden."""
@@ -330,20 +336,9 @@ class Coordinator:
             except ClusterError:
                 continue
 
-    async def _create_event(self, incident: Incident, announcement: Announcement, serial: int) -> None:
-        """Create an Event with a deterministic name, so that a retry does not duplicate it."""
-        body = build_event(
-            incident,
-            announcement.reason,
-            announcement.message,
-            key=str(serial),
-            now=self._context.clock.now(),
-            warning=announcement.warning,
-        )
-        try:
+    async def _create_event(self, event: Object) -> None:
+        """Create an Event on a best-effort basis, because the Incident's status has the same information."""
+        with suppress(ClusterError):
             await self._context.cluster.create(
-                kinds.EVENT, incident.metadata.namespace, body, field_manager=FIELD_MANAGER_COORDINATOR
+                kinds.EVENT, event["metadata"]["namespace"], event, field_manager=FIELD_MANAGER_COORDINATOR
             )
-        except ClusterError:
-            # Events are best-effort: status.timeline already has the same information.
-            return

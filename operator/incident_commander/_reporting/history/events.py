@@ -5,10 +5,13 @@ from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.redaction.outbound import redact
+from incident_commander._fixes.actions.helm_drift import describe_outdated_release, list_overriding_steps
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_AUDIT_ERROR, ANNOTATION_AUDIT_SINK, API_VERSION, EVENT_COMPONENT
 from incident_commander.api.reasons import Reason
+
+_PATCHED_REASON = "PatchedOutsideHelm"
 
 
 def build_event(
@@ -27,6 +30,23 @@ def build_event(
     return build_object_event(
         reference, reason.value, message, key=f"{meta.uid}/{key}/{reason}", now=now, warning=warning
     )
+
+
+def build_patch_events(incident: Incident, now: datetime) -> list[Object]:
+    """Build a warning on each object that the last attempt made differ from its Helm release."""
+    return [
+        build_object_event(
+            step.target.to_json(),
+            _PATCHED_REASON,
+            f"Incident {incident.metadata.name} patched this {step.target.kind}. {describe_outdated_release(step)}",
+            key=f"{attempt.id}/{step.target}",
+            now=now,
+            warning=True,
+        )
+        for attempt in incident.status.execution.attempts[-1:]
+        for step in list_overriding_steps([attempt])
+        if step.target.namespace
+    ]
 
 
 def build_object_event(
