@@ -158,6 +158,7 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         "Last change": [line for line in notice.changed if not is_change_explained or line.startswith("commit ")],
         "Evidence" if notice.name and notice.event != "Insights" else "": list(notice.evidence),
         "Change": [] if notice.proposed_by else list(notice.changes),
+        "Change cause": [notice.change_cause],
         "Votes": [notice.votes],
     }
     links = [(sanitise_line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]

@@ -116,6 +116,8 @@ class Notice:
     """Set if the notice is about the Incident's current state. Show it instead of the three fields it replaces:
     ``message``, ``wanted`` and ``escalation``.
     """
+    change_cause: str = ""
+    """The ``kubernetes.io/change-cause`` that the last change wrote, with markup and addresses defused."""
 
 
 class Destination(Protocol):

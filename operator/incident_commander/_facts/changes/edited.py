@@ -10,6 +10,7 @@ from typing import Any
 from incident_commander._core.ports import Version
 from incident_commander._core.ports.change_history import Unavailable
 from incident_commander._facts.changes.differences import Difference, diff_values
+from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import get_tool_name
 from incident_commander._facts.kube.revisions import RESTART_ANNOTATIONS
 from incident_commander._facts.kube.versions import withhold_content
@@ -17,6 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import SECRET
 from incident_commander.api.meta import format_time
 
+CHANGE_CAUSE = ("metadata", "annotations", "kubernetes.io/change-cause")
 MAX_REPLACEMENT_DELAY = timedelta(minutes=1)
 """A deletion and a creation this close together are one operation, such as ``kubectl replace --force``."""
 _RESTRICTIONS = (
@@ -52,6 +54,12 @@ class ObjectChange:
         version, before = self.version, self.before
         origin = version.previous if before is None or before.is_deletion else before.fingerprint
         return version.fingerprint + (origin[:4] or "0000")
+
+    @property
+    def change_cause(self) -> str:
+        """The change cause that this edit wrote. The annotation outlives its change, so one that stays is ignored."""
+        old, new = (fields.text((v.content if v else None) or {}, *CHANGE_CAUSE) for v in (self.before, self.version))
+        return new if new != old else ""
 
     @property
     def is_recreation(self) -> bool:

@@ -13,7 +13,7 @@ from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Destin
 from incident_commander._processes.notifier.backoff import MAX_MESSAGE_AGE, DeliveryBackoff
 from incident_commander._processes.notifier.batching import DigestBatcher
 from incident_commander._processes.notifier.digest_pages import DigestPages
-from incident_commander._processes.notifier.last_change import last_changes
+from incident_commander._processes.notifier.last_change import LastChanges, last_changes
 from incident_commander._processes.notifier.ledger import Ledger, Mark
 from incident_commander._processes.notifier.messages import build_digest, build_notice, digest_recovery
 from incident_commander._processes.notifier.pages import OFFERED, desired_page, is_page_outdated
@@ -27,7 +27,7 @@ from incident_commander._processes.notifier.schedule import (
 )
 from incident_commander._processes.notifier.shared_pages import RECOVERY_GRACE, OutageReader, PageRoute, SharedPages
 from incident_commander.api.incident import Incident
-from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, NotificationEvent
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
 
@@ -199,9 +199,9 @@ class Delivery:
     async def _build_message(self, incident: Incident, call: ScheduledNotification) -> _Message:
         """Build the message for a scheduled notification, with its deduplication key."""
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
-        history = self._history if call.event in (*ACTIONABLE_EVENTS, OFFERED) else None
-        changed = await last_changes(history, incident) if history is not None else ()
-        notice = build_notice(incident, call.serial, call.event, self._clock.now(), self._links, changed)
+        history = self._history if call.event in (*ACTIONABLE_EVENTS, OFFERED, NotificationEvent.ACTING) else None
+        changes = await last_changes(history, incident) if history is not None else LastChanges()
+        notice = build_notice(incident, call.serial, call.event, self._clock.now(), self._links, changes)
         if call.effect is PageState.TRIGGERED and is_page_outdated(
             incident, self._ledger.mark(incident).status, call.serial
         ):

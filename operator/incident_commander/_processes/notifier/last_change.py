@@ -4,6 +4,7 @@ import asyncio
 import json
 from collections.abc import Iterator, Sequence
 from datetime import datetime
+from typing import NamedTuple
 
 from incident_commander._core.ports import ChangeHistory
 from incident_commander._facts.changes.edited import ObjectChange
@@ -24,17 +25,25 @@ _ANONYMOUS_MANAGERS = ("", "unknown")
 _METADATA_FIELDS = frozenset({"annotations", "labels"})
 
 
-async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str, ...]:
-    """Describe the latest journaled change of the target and of a related object. Empty if there is none."""
-    began = began_at(incident)
+class LastChanges(NamedTuple):
+    """The latest journaled change of the target and of a related object."""
+
+    lines: tuple[str, ...] = ()
+    change_cause: str = ""
+    """The note of whoever deployed one of them."""
+
+
+async def last_changes(history: ChangeHistory, incident: Incident) -> LastChanges:
+    """Describe the changes before the Incident. Empty if there is none, or the journal does not answer."""
+    began, target = began_at(incident), str(incident.spec.target_ref)
     if began is None or incident.spec.target_ref is None:
-        return ()
+        return LastChanges()
     try:
         async with asyncio.timeout(_TIMEOUT_SECONDS):
-            edits = await read_preceding_changes(history, incident)
+            edits = select_related_edits(await read_preceding_changes(history, incident), incident)
     except ClusterError, TimeoutError:
-        return ()
-    return tuple(describe_last_edits(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
+        return LastChanges()
+    return LastChanges(tuple(describe_last_edits(edits, target, began)), find_change_cause(edits, target))
 
 
 def describe_last_edits(changes: Sequence[ObjectChange], ref: str, started_at: datetime) -> Iterator[str]:
@@ -42,13 +51,21 @@ def describe_last_edits(changes: Sequence[ObjectChange], ref: str, started_at: d
 
     For example: ``image 1.4 → 1.5, by kubectl edit 2 min before the first alert``.
     """
+    for edit in _select_last_edits(changes, ref):
+        subject = "" if edit.ref == ref else f"{edit.version.kind.kind} {edit.version.name}: "
+        yield f"{subject}{_describe_edit(edit, started_at)}"
+
+
+def find_change_cause(changes: Sequence[ObjectChange], ref: str) -> str:
+    """Return the change cause that the newer of those edits wrote."""
+    edit = max(_select_last_edits(changes, ref), key=lambda edit: edit.version.at, default=None)
+    return edit.change_cause if edit else ""
+
+
+def _select_last_edits(changes: Sequence[ObjectChange], ref: str) -> Iterator[ObjectChange]:
     edits = [edit for edit in changes if edit.change_type in _REPORTED_EDITS]
     for is_target in (True, False):
-        if (edit := next((edit for edit in edits if (edit.ref == ref) is is_target), None)) is not None:
-            yield (
-                f"{'' if is_target else f'{edit.version.kind.kind} {edit.version.name}: '}"
-                f"{_describe_edit(edit, started_at)}"
-            )
+        yield from [edit for edit in edits if (edit.ref == ref) is is_target][:1]
 
 
 def _describe_edit(edit: ObjectChange, started_at: datetime) -> str:

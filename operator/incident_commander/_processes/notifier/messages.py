@@ -16,6 +16,7 @@ from incident_commander._facts.metrics.symptoms.reader import SYMPTOM_QUERY
 from incident_commander._facts.text.phrases import format_age
 from incident_commander._fixes.actions.differences import list_line_changes
 from incident_commander._fixes.guards.past_attempts import may_have_written
+from incident_commander._processes.notifier.last_change import LastChanges
 from incident_commander._processes.notifier.links import expand_links
 from incident_commander._processes.notifier.pages import (
     OFFERED,
@@ -35,6 +36,7 @@ from incident_commander._reporting.formatting.git import (
     iter_git_facts,
 )
 from incident_commander._reporting.formatting.headline import build_headline
+from incident_commander._reporting.formatting.links import split_link
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import (
     describe_changes,
@@ -69,6 +71,7 @@ from incident_commander.api.stored_text import strip_rejected_plans
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
 _MAX_CAUSE_LENGTH = 280
+_NO_CHANGES = LastChanges()
 _MAX_DIGEST_LINES = 8
 """The number of Incidents listed in a digest."""
 _OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER, OFFERED)
@@ -94,11 +97,11 @@ def build_notice(
     event: str,
     now: datetime,
     links: Mapping[str, str] = MappingProxyType({}),
-    changed: tuple[str, ...] = (),
+    changes: LastChanges = _NO_CHANGES,
 ) -> Notice:
     """Build the notice for a timeline entry. A delayed notice describes the state at the time of the entry.
 
-    ``links`` holds URL templates by name, and ``changed`` comes from ``last_changes``.
+    ``links`` holds URL templates by name.
     """
     meta, status, plan = incident.metadata, incident.status, incident.status.plan
     entry = next(entry for entry in status.timeline if entry.serial == serial)
@@ -138,6 +141,8 @@ def build_notice(
     shows_votes = bool(open_plan) and event in _OPEN_PLAN_EVENTS and entry.phase is not Phase.ESCALATED
     git_links = tuple((fact.label, fact.url) for fact in iter_git_facts(incident) if fact.url)
     commit = status.execution.source.commit if status.execution.source else None
+    changed = () if event == Event.ACTING else changes.lines  # Its plan already shows the change.
+    note, pipeline = split_link(changes.change_cause)
     summary = summarise(incident)
     summary = replace(summary, opinion=summary.opinion and defuse_markup(summary.opinion))
     if event == REMINDER and incident.current_claim is None:
@@ -167,7 +172,8 @@ def build_notice(
         escalation=Escalation.of(summary) if is_escalated else None,
         evidence=tuple(_select_evidence(incident, shown, cites=not is_escalated)) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
-        changed=(f"commit {describe_commit(commit)}", *changed) if commit else changed,
+        changed=(*([f"commit {describe_commit(commit)}"] if commit else []), *changed),
+        change_cause=defuse_markup(note),
         votes=describe_votes(status.consensus, list_members(incident))
         if shows_votes and status.consensus.members
         else "",
@@ -176,7 +182,7 @@ def build_notice(
         else "",
         revert_commands=list_reverts(incident) if page_effect(event, entry) is PageState.TRIGGERED else (),
         blast_radius=describe_blast_radius(plan) if open_plan else "",
-        links=(*git_links, *expand_links(incident, links)),
+        links=(*git_links, *([("Pipeline", pipeline)] if pipeline else []), *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
         informational=event == OFFERED or (event == Event.ENDED and is_unpaged(incident, entry)),
     )

@@ -6,10 +6,17 @@ from datetime import datetime, timedelta
 
 import pytest
 
+from incident_commander._adapters.destinations.content import build_content
 from incident_commander._core.ports import Object, Version
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._processes.notifier import last_change as module
-from incident_commander._processes.notifier.last_change import describe_last_edits, last_changes
+from incident_commander._processes.notifier.last_change import (
+    LastChanges,
+    describe_last_edits,
+    find_change_cause,
+    last_changes,
+)
+from incident_commander._processes.notifier.messages import build_notice
 from incident_commander.api.kinds import DEPLOYMENT, Kind
 from tests.unit.processes.notifier.story import NOON, OPENED, incident
 
@@ -40,6 +47,37 @@ def test_a_new_label_is_no_new_program() -> None:
     assert next(describe_last_edits([edit], REF, NOON)).startswith("its labels or annotations, ")
 
 
+def with_cause(edit: Version, cause: str) -> Version:
+    edit.content["metadata"]["annotations"] = {"kubernetes.io/change-cause": cause}
+    return edit
+
+
+@pytest.mark.parametrize(("earlier", "expected"), [("by bob", "by alice"), ("by alice", "")])
+def test_a_change_cause_belongs_to_the_edit_that_wrote_it(earlier, expected):
+    edit = ObjectChange(with_cause(version("web:2", 2), "by alice"), with_cause(version("web:1", 90), earlier))
+    assert find_change_cause([edit], REF) == expected
+
+
+def test_an_older_deployment_is_not_named_for_a_later_edit():
+    deployed = ObjectChange(with_cause(version("web:2", 40), "by alice"), version("web:1", 90))
+    edited = ObjectChange(version("db:2", 1, "db"), version("db:1", 90, "db"))
+    assert find_change_cause([deployed, edited], REF) == ""
+
+
+@pytest.mark.parametrize(
+    ("cause", "shown", "link"),
+    [
+        ("by alice, https://ci.example.org/runs/7", "by alice", "https://ci.example.org/runs/7"),
+        ("by <!channel> javascript:alert(1)", "by \uff1c!channel\uff1e javascript:alert(1)", None),
+    ],
+)
+def test_a_message_names_the_deployer_as_text_and_links_the_pipeline(cause, shown, link):
+    opened = incident((NOON, OPENED))
+    notice = build_notice(opened, opened.status.timeline[0].serial, "Opened", NOON, {}, LastChanges((), cause))
+    assert f"Change cause: {shown}" in build_content(notice).text().splitlines()
+    assert dict(notice.links).get("Pipeline") == link
+
+
 class Slow:
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
         await asyncio.sleep(60)
@@ -54,4 +92,4 @@ class Slow:
 
 async def test_no_message_waits_for_a_slow_journal(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "_TIMEOUT_SECONDS", 0.01)
-    assert await last_changes(Slow(), incident((NOON, OPENED))) == ()
+    assert await last_changes(Slow(), incident((NOON, OPENED))) == LastChanges()

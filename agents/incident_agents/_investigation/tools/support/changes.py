@@ -7,7 +7,7 @@ from itertools import zip_longest
 from incident_agents._investigation.scope import Scope
 from incident_agents._investigation.tools.support.masking import mask
 from incident_commander._facts.changes.differences import Difference
-from incident_commander._facts.changes.edited import ObjectChange, list_edits
+from incident_commander._facts.changes.edited import CHANGE_CAUSE, ObjectChange, list_edits
 from incident_commander._facts.changes.edits import EditReader
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import RESTART_ANNOTATIONS
@@ -18,7 +18,6 @@ from incident_commander.api import kinds
 
 _MAX_VALUE_LENGTH, _CONTEXT_LENGTH = 300, 60
 _MAX_DIFFERENCES = 12
-_CHANGE_CAUSE = ("metadata", "annotations", "kubernetes.io/change-cause")
 _INSTALLATION_TIME = timedelta(seconds=30)
 
 
@@ -59,10 +58,8 @@ def describe_entry(scope: Scope, entry: ObjectChange) -> tuple[str, list[str]]:
     if omitted := len(entry.differences) - len(details):
         details.append(f"and {omitted} more; see read_manifests with before={entry.id}")
     summary = describe_write(entry)
-    old, new = (fields.text((v.content if v else None) or {}, *_CHANGE_CAUSE) for v in (entry.before, entry.version))
-    # The annotation outlives its change, so it explains only the write that set it.
-    if new and new != old and (entry.differences or entry.change_type == "Created"):
-        summary += f" (change-cause: {mask(scope, _CHANGE_CAUSE, new)[:_MAX_VALUE_LENGTH]})"
+    if entry.change_cause and (entry.differences or entry.change_type == "Created"):
+        summary += f" (change-cause: {mask(scope, CHANGE_CAUSE, entry.change_cause)[:_MAX_VALUE_LENGTH]})"
     return summary, details or [*filter(None, [entry.explain_missing_diff()])]
 
 
