@@ -10,6 +10,7 @@ from incident_commander._fixes.planning.approval.callers import explain_newer_ca
 from incident_commander._fixes.planning.approval.delegation import explain_delegation, explain_referral
 from incident_commander._fixes.planning.approval.derivation import Derivation
 from incident_commander._fixes.planning.approval.earlier_plans import explain_undone_revert, explain_withdrawn_request
+from incident_commander._fixes.planning.approval.edits import explain_repeated_edit
 from incident_commander._fixes.planning.approval.moved_data import explain_moved_data
 from incident_commander._fixes.planning.approval.notes import explain_authors_note
 from incident_commander._fixes.planning.approval.permissions import explain_required_approver
@@ -74,6 +75,7 @@ CHECKS: tuple[WriteCheck | PlanCheck, ...] = (
     WriteCheck(Veto.NEWER_CALLER, explain_newer_caller),
     PlanCheck(Veto.REPEATED_CHANGE, lambda d: proof.explain_unusual_edit(d.plan, d.hypothesis)),
     PlanCheck(Veto.REPEATED_CHANGE, explain_undone_revert),
+    WriteCheck(Veto.REPEATED_CHANGE, explain_repeated_edit),
     WriteCheck(Veto.REPEATED_CHANGE, proof.explain_suspension),
     WriteCheck(Veto.AUTHORS_NOTE, explain_authors_note),
     PlanCheck(Condition.UNPROVEN, proof.explain_other_suspect),

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
@@ -16,6 +16,7 @@ from incident_commander._fixes.planning.approval.sensitive_edits import (
 from incident_commander._fixes.planning.approval.writes import Source, Write, read_template
 from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 
 
 def iter_sensitive_settings(write: Write) -> Iterator[tuple[str, ValueChange]]:
@@ -51,11 +52,24 @@ def keeps_later_edit(write: Write) -> bool:
     latest = next((version.content for version in write.situation.versions or ()), None)
     if write.source is not Source.JOURNAL or latest is None or not write.states:
         return False
-    reverted, current = (
-        normalise_template(template) if (template := read_template(obj)) else (obj.get("spec"), obj.get("data"))
-        for obj in (write.states[-1].content, latest)
-    )
-    return reverted != current
+    return _read_deployed(write.states[-1].content) != _read_deployed(latest)
+
+
+def explain_repeated_edit(write: Write) -> str | None:
+    """State that the journal has the object's last edit twice, unless a user has allowed fixes again since."""
+    if write.source is None or (read_template(write.before) and not write.step.changes_pod_template):
+        return None
+    allowed_at = fields.moment(write.situation.target, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE)
+    if allowed_at and write.changed_at and allowed_at >= write.changed_at:
+        return None
+    recorded = (_read_deployed(version.content) for version in write.situation.versions or () if version.content)
+    edits = list(pairwise(state for state, _ in groupby(recorded)))
+    is_repeated = bool(edits) and edits[0] in edits[1:]
+    return f"{write.step.target} was changed in the same way before, and that was reverted" if is_repeated else None
+
+
+def _read_deployed(obj: Object) -> object:
+    return normalise_template(template) if (template := read_template(obj)) else (obj.get("spec"), obj.get("data"))
 
 
 def _drop_restart(obj: Object) -> Object:
