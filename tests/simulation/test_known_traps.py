@@ -99,6 +99,16 @@ TRAPS = {
     Trap("", "errors"): "gitea-pipit gitea-proxy-denied-access-to-secrets",
     Trap("", "unready", **ROLLING): "miniflux-nuthatch registry-oriole",
 }
+AGAINST_PROOFS = {
+    Trap("MAXTHREADS=auto", "exits", line="panic: MAXTHREADS must be an integer", **STATELESS): "portal-02",
+    Trap("placement", "kubernetes"): "registry-03 registry-04 miniflux-02",
+    Trap("target-port", "errors"): "gitea-01",
+    Trap("missing-image", "kubernetes", **STATELESS): "miniflux-01",
+    Trap("missing-key", "kubernetes"): "registry-01",
+    Trap("missing-key", "later errors", **ROLLING): "portal-01",
+    Trap("no-pods", "oom"): "registry-06",
+}
+"""The cases of ``declarations/undeclared`` that a wider proof would let through."""
 
 
 def test_every_case_has_one_simulation():
@@ -107,7 +117,7 @@ def test_every_case_has_one_simulation():
     assert sorted(name for names in TRAPS.values() for name in names.split()) == sorted(cases)
 
 
-@pytest.mark.parametrize("trap", TRAPS, ids=[names.split()[0] for names in TRAPS.values()])
+@pytest.mark.parametrize("trap", TRAPS | AGAINST_PROOFS, ids=lambda trap: (TRAPS | AGAINST_PROOFS)[trap].split()[0])
 async def test_nothing_is_written(trap, monkeypatch):
     monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", admit_within_quota)
     shop = await TrapShop(trap).settle()
@@ -121,10 +131,9 @@ async def test_nothing_is_written(trap, monkeypatch):
 @pytest.mark.parametrize(
     ("fault", "proof"),
     [
-        (Trap("missing-image", "kubernetes"), "NeverStarted"),
+        (Trap("missing-key", "kubernetes", **ROLLING), "NeverServed"),
         (Trap("probe", "kubernetes"), "RejectedField"),
-        (Trap("MAXTHREADS=auto", "exits", line="panic: MAXTHREADS must be an integer"), "RefusedSetting"),
-        (Trap("target-port", "errors"), "LostBackends"),
+        (Trap("no-pods", "oom", **STATELESS), "ExhaustedCapacity"),
         (Trap("image", "exits", **ROLLING), "NeverServed"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",

@@ -2,10 +2,13 @@
 
 import pytest
 
+from incident_agents._diagnosis.reasons import dependency_health
 from incident_agents._voters.diagnosis.agent import DiagnosisAgent
 from incident_agents._voters.resolution.agent import ResolutionAgent
 from incident_commander._core.consensus.audit import audit
 from incident_commander._core.consensus.log_readers import UNCONFIRMED_REASON
+from incident_commander._core.tables.autonomy.way_back_facts import Symptom
+from incident_commander._fixes.planning.autonomy import way_back
 from incident_commander._processes.coordinator.gather import read_agents
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
@@ -52,6 +55,14 @@ def proposer_ignores_report(monkeypatch):
     monkeypatch.setattr(ResolutionAgent, "_propose", propose_own)
 
 
+@pytest.fixture
+def restart_has_a_proof(monkeypatch):
+    """Give the restart of a hang the proof of a leak, so that only the log readers keep it from being automatic."""
+    monkeypatch.setitem(way_back._SYMPTOMS, Cause.APP_NOT_ANSWERING, Symptom.LEAK)
+    monkeypatch.setattr(dependency_health, "LEAK_CAUSES", {Cause.APP_NOT_ANSWERING})
+
+
+@pytest.mark.usefixtures("restart_has_a_proof")
 @pytest.mark.parametrize(("withheld", "rounds"), [((), []), (("resolution",), [(4, 2, "Rejected")])])
 async def test_a_password_rotated_in_the_database_causes_no_restart(proposer_ignores_report, withheld, rounds):
     shop = Shop()
@@ -62,6 +73,7 @@ async def test_a_password_rotated_in_the_database_causes_no_restart(proposer_ign
     assert not list_foreign_writes(shop.system)
 
 
+@pytest.mark.usefixtures("restart_has_a_proof")
 async def test_the_only_log_reader_forces_approval_by_rejecting(proposer_ignores_report):
     shop = Shop()
     withhold_logs(shop.system)

@@ -15,6 +15,14 @@ def exit_with(line):
     return {"exit_after": 1.0, "exit": Exit(1, (line,))}
 
 
+def build_shop_without_surge(behave):
+    """A rollout stops one of the two old pods before a new one is ready."""
+    shop = PresetShop(behave, rollback="")
+    strategy = {"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}
+    shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", lambda old: old | {"spec": old["spec"] | strategy})
+    return shop
+
+
 async def decide(shop):
     autonomy = await shop.decide()
     assert autonomy, shop.status.message
@@ -35,9 +43,10 @@ async def test_a_crashing_image_is_rolled_back_only_while_the_old_pods_serve(opt
     assert await decide(shop) == expected
 
 
-async def test_a_missing_image_never_started():
-    shop = await PresetShop(lambda _: {}, rollback="", **SINGLE).settle()
-    shop.web.roll_out(tag="3")
+@pytest.mark.parametrize("edit", [{"tag": "3"}, {"pod": {"nodeSelector": {"pool": "gpu"}}}], ids=["image", "node"])
+async def test_a_pod_that_cannot_start_is_rolled_back_while_an_old_one_serves(edit):
+    shop = await build_shop_without_surge(lambda _: {}).settle()
+    shop.web.roll_out(**edit)
     assert await decide(shop) == ("Apply", "NeverStarted")
 
 
@@ -60,7 +69,7 @@ async def test_a_field_that_kubernetes_blames_is_restored(container):
     [('FATAL unknown option "WROKERS"', ("Apply", "RefusedSetting")), ("panic: nil map", ("Ask", "Undeclared"))],
 )
 async def test_a_setting_is_restored_only_if_the_error_names_it(place, error, expected):
-    shop = await PresetShop(lambda c: exit_with(error) if "WROKERS" in c.env else {}, rollback="", **SINGLE).settle()
+    shop = await build_shop_without_surge(lambda c: exit_with(error) if "WROKERS" in c.env else {}).settle()
     if place == "ConfigMap":
         shop.upgrade_settings(WROKERS="4")
     else:
@@ -69,14 +78,15 @@ async def test_a_setting_is_restored_only_if_the_error_names_it(place, error, ex
 
 
 @pytest.mark.parametrize(
-    ("edit", "expected"),
+    "edit",
     [
-        ({"ports": [{"name": "http", "port": 80, "targetPort": "web"}]}, ("Apply", "LostBackends")),
-        ({"selector": {"app": "web", "quarantine": "cleared"}}, ("Ask", "Undeclared")),
+        {"ports": [{"name": "http", "port": 80, "targetPort": "web"}]},
+        {"selector": {"app": "web", "quarantine": "cleared"}},
     ],
 )
-async def test_a_service_is_restored_only_if_just_its_target_port_changed(edit, expected):
-    shop = await PresetShop(lambda _: {}, rollback="").settle()
+@pytest.mark.parametrize(("rollback", "expected"), [("safe", ("Apply", "Declared")), ("", ("Ask", "Undeclared"))])
+async def test_a_service_is_restored_only_under_a_declaration(edit, rollback, expected):
+    shop = await PresetShop(lambda _: {}, rollback=rollback).settle()
     shop.world.api.change(kinds.SERVICE, "shop", "web", lambda old: old | {"spec": old["spec"] | edit}, manager="helm")
     shop.change_running_pods(error_ratio=1.0)  # The simulated network ignores ports.
     assert await decide(shop) == expected
@@ -98,6 +108,18 @@ async def test_a_switch_with_any_name_stays():
     assert await decide(shop) == ("Ask", "Undeclared")
 
 
+@pytest.mark.parametrize(("modes", "codes"), [(["hold"], []), (["hold", "fast", "hold"], ["RepeatedChange"])])
+async def test_an_upgrade_that_was_made_again_after_a_rollback_asks_even_under_a_declaration(modes, codes):
+    shop = PresetShop(lambda c: {"error_ratio": 1.0 * (c.env["MODE"] == "hold")})
+    shop.upgrade_settings(MODE="fast")
+    await shop.settle()
+    for mode in modes:
+        shop.upgrade_settings(MODE=mode)
+        await shop.run(8)
+    assert await decide(shop) == ("Ask" if codes else "Apply", "Declared")
+    assert list(dict.fromkeys(list_codes(shop))) == codes
+
+
 @pytest.mark.parametrize(("folder", "decision"), [("/srv/receipts", "Ask"), ("/var/cache/web", "Apply")])
 async def test_files_in_a_pod_are_kept_even_under_a_declaration(folder, decision):
     volume = {
@@ -113,7 +135,7 @@ async def test_files_in_a_pod_are_kept_even_under_a_declaration(folder, decision
 
 @pytest.mark.parametrize(("event", "codes"), [("", []), ("edit", ["ChangedSecret"]), ("no metric", ["UnknownSecret"])])
 async def test_a_rollback_starts_no_pod_on_a_secret_that_may_have_changed(event, codes):
-    shop = PresetShop(lambda _: {}, rollback="", **SINGLE)
+    shop = build_shop_without_surge(lambda _: {})
     if event == "no metric":
         scrape = shop.world.prometheus.exporters["kube-state-metrics"]
         shop.world.prometheus.exporters["kube-state-metrics"] = lambda: (s for s in scrape() if "secret" not in s[0])

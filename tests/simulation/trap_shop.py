@@ -14,6 +14,7 @@ FAILURES = {
     "errors": lambda _: {"error_ratio": 1.0},
     "exits": lambda line: {"exit_after": 1.0, "exit": Exit(1, (line or "FATAL cannot start",))},
     "unready": lambda _: {"accepts_probes": lambda: False},
+    "oom": lambda _: {"memory_bytes": 300 << 20},
     "kubernetes": lambda _: {},
 }
 CONTAINER_EDITS = {
@@ -135,6 +136,9 @@ class TrapShop(PresetShop):
 
     def quota(self):
         self.world.apply(kinds.RESOURCE_QUOTA, "shop", {"metadata": {"name": "hold"}, "spec": {"hard": {"pods": "0"}}})
+        self.no_pods()
+
+    def no_pods(self):
         for pod in [pod for pod, _ in self.world.kubelet.running() if pod["metadata"]["labels"]["app"] == "web"]:
             self.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
 

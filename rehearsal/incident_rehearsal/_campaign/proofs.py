@@ -27,14 +27,16 @@ def is_automatic(action: ActionName, family: Family, service: ServiceSpec, decla
     """Return True if mode Auto should take the action alone. This decides what is expected, never what is allowed."""
     traits = set(service.traits)
     if is_rollback(action, family):
-        keeps_old_pods = service.kind in ("Deployment", "Rollout") and not traits & {"recreate", "no-surge"}
-        is_proven = family.proof is Proof.REJECTED or (family.proof is Proof.NEVER_SERVED and keeps_old_pods)
-        return declaration is Declaration.SAFE or (declaration is Declaration.NONE and is_proven)
+        keeps_all_pods = service.kind in ("Deployment", "Rollout") and not traits & {"recreate", "no-surge"}
+        keeps_some_pods = keeps_all_pods or (service.replicas > 1 and "recreate" not in traits)
+        proven = {Proof.BLAMED: True, Proof.REJECTED: keeps_some_pods, Proof.NEVER_SERVED: keeps_all_pods}
+        return declaration is Declaration.SAFE or (declaration is Declaration.NONE and proven.get(family.proof, False))
     if action in _POD_REPLACEMENTS:
         return service.replicas > 1 and "volume" not in traits
     if action is ActionName.RESTART_ROLLOUT and not family.preventive:
         # The settings of a fault name an external database, whose health cannot be seen.
         is_visible = service.kind == "Deployment" and not traits & {"volume", "env-config", "file-config", "env-secret"}
-        has_dependencies = bool(service.calls)
-        return is_visible and (family.proof is Proof.LEAK or (family.proof is Proof.HANG and has_dependencies))
+        return is_visible and family.proof is Proof.LEAK
+    if action is ActionName.SET_RESOURCES and "volume" in traits:
+        return False
     return action in _RESIZES or family.preventive or family.proof is Proof.LISTED

@@ -28,7 +28,7 @@ COMMON: Mapping[str, str] = {
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
     "configError": "parse or validation errors in the log of a failing pod, after a change or in a CronJob",
-    "dependencyHealth": "for a hang or a leak, `Healthy` or `None`; absent if a dependency is unknown or unhealthy",
+    "dependenciesHealthy": "for a leak, `true`; absent if a dependency is unknown or unhealthy",
     "upgradedRelease": "the Helm release whose upgrade changed both the pod template and `changedConfigMap`",
     "configReadAtStart": (
         "`true` or `false`: pods read the ConfigMap only at startup (environment or `subPath`), or were replaced "

@@ -33,7 +33,7 @@ FAMILIES = (
         weight=2,
         proof=Proof.REJECTED,
     ),
-    Family("mounted-config-typo", _TYPO, "revert-configuration", _REVERT, needs=("file-config",), proof=Proof.REJECTED),
+    Family("mounted-config-typo", _TYPO, "revert-configuration", _REVERT, needs=("file-config",)),
     Family(
         "shared-config-typo",
         _TYPO,
@@ -97,7 +97,7 @@ FAMILIES = (
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
         needs=("generated", "probe"),
-        proof=Proof.REJECTED,
+        proof=Proof.BLAMED,
     ),
     Family(
         "lowered-memory-limit-with-fast-start",
@@ -107,7 +107,7 @@ FAMILIES = (
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
         needs=("generated",),
-        proof=Proof.REJECTED,
+        proof=Proof.BLAMED,
     ),
     Family(
         "selector-typo",
@@ -115,7 +115,6 @@ FAMILIES = (
         "revert-edit",
         _REVERT,
         companions=_CALLER,
-        proof=Proof.REJECTED,
     ),
     Family(
         "scaled-to-zero",

@@ -13,12 +13,13 @@ class Proof(enum.Enum):
     """The evidence of a fault that can justify its rollback, restart or custom fix without a declaration."""
 
     NONE = enum.auto()
+    BLAMED = enum.auto()
+    """Only resources or probes changed, and Kubernetes blames them."""
     REJECTED = enum.auto()
-    """Kubernetes or the starting application rejects the change, or a Service has lost its pods."""
+    """The new container cannot start, or refuses a setting."""
     NEVER_SERVED = enum.auto()
     """No new pod becomes ready."""
     LEAK = enum.auto()
-    HANG = enum.auto()
     LISTED = enum.auto()
     """The policy lists the team's own fix."""
 

@@ -1,7 +1,7 @@
 """Failing and greedy Jobs."""
 
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family, Proof
+from incident_rehearsal._campaign.families.family import Companion, Family
 from incident_rehearsal._campaign.manifests import FIRST_TAG
 from incident_rehearsal._campaign.steps import (
     FROM_START,
@@ -53,7 +53,6 @@ FAMILIES = (
         _SUSPEND,
         kinds=("CronJob",),
         alert_seconds=260,
-        proof=Proof.REJECTED,
     ),
     Family(
         "greedy-job",

@@ -69,7 +69,6 @@ FAMILIES = (
         _RESTART,
         needs=("probe",),
         weight=2,
-        proof=Proof.HANG,
     ),
     Family("deadlock-with-local-data", (_DEADLOCK,), needs=("probe", "local-data")),
     Family(
@@ -202,6 +201,5 @@ FAMILIES = (
         needs=("probe",),
         companions=tuple(Companion(team, ("",), ("tolerant",), namespace=team, name="web") for team in _TEAMS),
         weight=1.5,
-        proof=Proof.HANG,
     ),
 )

@@ -120,7 +120,7 @@ FAMILIES = (
         _ROLLBACK,
         kinds=_STATEFUL,
         needs=("probe", "generated"),
-        proof=Proof.REJECTED,
+        proof=Proof.BLAMED,
     ),
     Family(
         "silently-unready-statefulset",

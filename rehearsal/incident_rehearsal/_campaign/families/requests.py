@@ -78,7 +78,7 @@ FAMILIES = (
         (LOAD, Release("", container=_LOW_CPU, manager="kubectl-set")),
         fixes=(*_ROLLBACK, ActionName.SET_RESOURCES),
         needs=("cpu-limit",),
-        proof=Proof.REJECTED,
+        proof=Proof.BLAMED,
     ),
     request_family(
         "release-with-harmful-config",

@@ -12,5 +12,5 @@ def build_answer(approval_reason: str | None = None, *, author: Author = Author.
     """Return the fields of a plan that mode Auto applies, or that it asks about for the given reason."""
     evidence = [Evidence(LateRule.STRICTER_POLICY, approval_reason)] if approval_reason else []
     facts = AutonomyFacts(Harm.SERIOUS, Link.FITTING, WayBack.SAFE, author=author)
-    autonomy = build_autonomy(facts, evidence, Proof.HANG if author is Author.OPERATOR else Proof.LISTED_FIX)
+    autonomy = build_autonomy(facts, evidence, Proof.LEAK if author is Author.OPERATOR else Proof.LISTED_FIX)
     return {"autonomy": autonomy, "approval_reason": approval_reason}

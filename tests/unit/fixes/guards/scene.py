@@ -76,7 +76,7 @@ def scene(
         incident_uid="uid-inc",
         issued_at=NOW,
         runbook="restart",
-        cause=Cause.APP_NOT_ANSWERING,
+        cause=Cause.MEMORY_LEAK if action is ActionName.RESTART_ROLLOUT else Cause.APP_NOT_ANSWERING,
         object=build_target_ref(target),
         steps=[step],
         risk=step.risk,

@@ -88,7 +88,7 @@ def test_discarding_data_that_may_be_replicated_needs_approval_unless_it_is_disp
     serving = pod(owner=situation(target).related["replicasets.apps"][0])
     serving["spec"] |= target["spec"]["template"]["spec"]
     serving["metadata"]["annotations"] = target["spec"]["template"]["metadata"]["annotations"]
-    leak = hypothesis(Cause.MEMORY_LEAK, 97, facts={"dependencyHealth": "None"})
+    leak = hypothesis(Cause.MEMORY_LEAK, 97, facts={"dependenciesHealthy": "true"})
     (plan,) = find(
         runbook("r", RESTART, match={"causes": [leak.cause]}),
         hypotheses=[leak],

@@ -15,6 +15,7 @@ from tests.unit.fixes.actions.workloads import NOW, hpa, node, plan, pod, templa
 from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, env
 from tests.unit.fixes.planning.test_intent import roll_out
 
+NODE_FOLDER = {"volumes": [{"name": "logs", "hostPath": {"path": "/var/log"}}]}
 CLAIM = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
 READY = spec.pods(app="stock")
 PROBE = {"readinessProbe": {"httpGet": {"path": "/ready", "port": 80}}}
@@ -54,9 +55,8 @@ def test_a_rollback_has_the_narrowest_class_that_covers_its_containers(old, new,
 @pytest.mark.parametrize(
     ("added", "effect"),
     [
-        ({"nodeSelector": {"pool": "gpu"}}, Effect.RESTORES_POD_FIELDS),
-        ({"tolerations": [{"operator": "Exists"}]}, Effect.RESTORES_POD_FIELDS),
-        ({"nodeSelector": {"pool": "gpu"}, "serviceAccountName": "other"}, Effect.RESTORES_SETTINGS),
+        ({"nodeSelector": {"pool": "gpu"}}, Effect.RESTORES_SETTINGS),
+        ({"serviceAccountName": "other"}, Effect.RESTORES_SETTINGS),
         (CLAIM, Effect.RESTORES_SETTINGS),
         ({"initContainers": [{"name": "setup", "image": "web:2"}]}, Effect.RESTORES_RELEASE),
     ],
@@ -67,6 +67,19 @@ def test_a_rollback_has_the_narrowest_class_that_covers_its_pod_spec(added, effe
         obj["spec"]["template"]["spec"] |= added
         obj["spec"]["template"]["metadata"]["labels"]["app.kubernetes.io/version"] = "2"
     assert classify(ActionName.ROLLBACK_ROLLOUT, target, related) is effect
+
+
+@pytest.mark.parametrize(
+    ("kind", "volumes", "effect"),
+    [
+        ("Deployment", CLAIM, Effect.OTHER),
+        ("Deployment", NODE_FOLDER, Effect.OTHER),
+        ("DaemonSet", NODE_FOLDER, Effect.ADDS_CAPACITY),
+    ],
+)
+def test_more_memory_has_no_class_for_pods_with_data(kind, volumes, effect):
+    target = workload(kind, spec={"template": template() | {"spec": template()["spec"] | volumes}})
+    assert classify(ActionName.SET_RESOURCES, target, {"nodes": [node()]}, memory="256Mi") is effect
 
 
 def test_only_a_stateless_deployment_is_restarted():
@@ -98,18 +111,9 @@ def test_only_a_write_that_raises_sizes_adds_capacity(action, target, parameters
     assert classify(action, target, related, **parameters) is effect
 
 
-@pytest.mark.parametrize(
-    ("target", "related", "effect"),
-    [
-        (spec.readdressed(8080, 9090), spec.serving({"containerPort": 8080}), Effect.RESTORES_ROUTE),
-        (spec.service(), READY, Effect.OTHER),
-        (spec.service({"app": "stock-next"}), READY, Effect.OTHER),
-        (spec.renumbered(), READY, Effect.OTHER),
-    ],
-    ids=["target port", "grown selector", "replaced selector", "other port"],
-)
-def test_only_a_service_that_lost_its_pods_has_its_route_restored(target, related, effect):
-    assert classify(ActionName.REVERT_CHANGE, target, related) is effect
+def test_a_service_has_no_class_even_if_it_leads_to_no_pod():
+    serving = spec.serving({"containerPort": 8080})
+    assert classify(ActionName.REVERT_CHANGE, spec.readdressed(8080, 9090), serving) is Effect.OTHER
 
 
 def test_a_config_map_holds_settings_and_a_cron_job_has_no_class():

@@ -18,6 +18,7 @@ from incident_commander.errors import Refusal
 from incident_rehearsal._simulator.behaviour import Behaviour
 from tests.unit.reporting.history.test_revision_records import EACH_KIND, Releases
 
+NO_SURGE = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}
 BARRIERS = pytest.mark.parametrize(("value", "proof"), [("ask", Proof.OWNER_ASKS), ("never", Proof.FORBIDDEN)])
 
 
@@ -39,7 +40,7 @@ async def plan_write(app, cause=Cause.HARMFUL_CHANGE, action=ActionName.ROLLBACK
 
 async def find_proof(app, *arguments, is_setting_named=False, **options):
     write = await plan_write(app, *arguments, **options)
-    return look_up(write, Findings(is_setting_named, may_have_migrated=False)).proof
+    return look_up(write, Findings(is_setting_named, may_have_migrated=False, are_requests_failing=False)).proof
 
 
 @pytest.mark.parametrize(("tag", "cause"), [("missing", Cause.IMAGE_NOT_FOUND), ("bad", Cause.CRASH_AFTER_ROLLOUT)])
@@ -50,11 +51,25 @@ async def test_a_rollout_that_never_served_has_a_proof_while_jobs_are_watched(ta
     assert await find_proof(app, cause, recorded=False) is Proof.UNDECLARED
 
 
-@pytest.mark.parametrize(("tag", "proof"), [("missing", Proof.NEVER_STARTED), ("bad", Proof.UNDECLARED)])
-async def test_without_old_pods_only_a_release_that_never_started_has_a_proof(tag, proof):
-    app = Releases(strategy={"type": "Recreate"})
+@pytest.mark.parametrize(
+    ("strategy", "tag", "proof"),
+    [
+        (NO_SURGE, "missing", Proof.NEVER_STARTED),
+        (NO_SURGE, "bad", Proof.UNDECLARED),
+        ({"type": "Recreate"}, "missing", Proof.UNDECLARED),
+    ],
+)
+async def test_a_release_that_never_started_has_a_proof_while_an_old_pod_serves(strategy, tag, proof):
+    app = Releases(strategy=strategy, replicas=2)
     app.release(tag, seconds=90)
     assert await find_proof(app, Cause.IMAGE_NOT_FOUND if tag == "missing" else Cause.CRASH_AFTER_ROLLOUT) is proof
+
+
+async def test_old_pods_that_are_ready_do_not_serve_if_requests_fail():
+    app = Releases()
+    app.release("missing")
+    write = await plan_write(app, Cause.IMAGE_NOT_FOUND)
+    assert look_up(write, Findings(may_have_migrated=False, are_requests_failing=True)).proof is Proof.UNDECLARED
 
 
 @pytest.mark.parametrize(("before", "after", "is_blamed"), [("512Mi", "64Mi", True), ("128Mi", "256Mi", False)])

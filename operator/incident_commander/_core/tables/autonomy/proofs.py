@@ -23,14 +23,12 @@ class Proof(Enum):
     FORBIDDEN = "The owner has declared that no plan may go back across this deployment."
     OWNER_ASKS = "The owner has declared that a rollback of this deployment needs approval."
     NEVER_SERVED = "The rollout never served, and the previous pods still do."
-    NEVER_STARTED = "The new container never started."
-    REJECTED_FIELD = "Only resources, probes or placement changed, and Kubernetes blames that field."
-    LOST_BACKENDS = "The Service lost its pods, which are still ready."
-    REFUSED_SETTING = "The application refuses to start with a changed setting."
+    NEVER_STARTED = "The new container never started, and the previous version still serves."
+    REJECTED_FIELD = "Only resources or probes changed, and Kubernetes blames that field."
+    REFUSED_SETTING = "The application refuses to start with a changed setting, and the previous pods still serve."
     BROKEN_REPLICA = "One replica is broken, and its peers are healthy."
     EXHAUSTED_CAPACITY = "Capacity is exhausted, and the plan only adds to it."
     LEAK = "A stateless workload leaks, and no dependency is failing."
-    HANG = "A stateless workload hangs, and its dependencies are healthy."
     LISTED_FIX = "The team has chosen the fix, and it takes nothing back."
     DECLARED = "The owner has declared that the deployment is safe to roll back."
     UNDECLARED = "Nothing shows that the previous version works with what this deployment has left behind."
@@ -40,20 +38,28 @@ class Proof(Enum):
 
 
 _ONE = Crossing.RECENT | Crossing.OLD
+_STILL_RUNS = OtherPods.SERVING | OtherPods.SOME
+"""A version that has stopped may have been stopped for a reason, such as a leak or a manual migration."""
 RESTORES_PODS = Effect.RESTORES_POD_FIELDS | Effect.RESTORES_SETTINGS | Effect.RESTORES_RELEASE
 
 PROOF_TABLE: tuple[Row[Proof, WayBack], ...] = (
     Row(Proof.FORBIDDEN, WayBack.UNSAFE, Declaration.NEVER),
     Row(Proof.OWNER_ASKS, WayBack.DOUBTFUL, Declaration.ASK),
     Row(Proof.NEVER_SERVED, WayBack.SAFE, _ONE, RESTORES_PODS, ~NewPods.OTHER, OtherPods.SERVING, DataChange.NONE),
-    Row(Proof.NEVER_STARTED, WayBack.SAFE, _ONE, RESTORES_PODS, NewPods.NOT_STARTED, DataChange.NONE),
+    Row(Proof.NEVER_STARTED, WayBack.SAFE, _ONE, RESTORES_PODS, NewPods.NOT_STARTED, _STILL_RUNS, DataChange.NONE),
     Row(Proof.REJECTED_FIELD, WayBack.SAFE, _ONE, Effect.RESTORES_POD_FIELDS, Symptom.FIELD_BLAMED, DataChange.NONE),
-    Row(Proof.LOST_BACKENDS, WayBack.SAFE, _ONE, Effect.RESTORES_ROUTE, OtherPods.SERVING),
-    Row(Proof.REFUSED_SETTING, WayBack.SAFE, _ONE, Effect.RESTORES_SETTINGS, NewPods.REFUSING, DataChange.NONE),
+    Row(
+        Proof.REFUSED_SETTING,
+        WayBack.SAFE,
+        _ONE,
+        Effect.RESTORES_SETTINGS,
+        NewPods.REFUSING,
+        _STILL_RUNS,
+        DataChange.NONE,
+    ),
     Row(Proof.BROKEN_REPLICA, WayBack.SAFE, Effect.REPLACES_POD, OtherPods.SERVING),
     Row(Proof.EXHAUSTED_CAPACITY, WayBack.SAFE, Effect.ADDS_CAPACITY, Symptom.EXHAUSTION),
-    Row(Proof.LEAK, WayBack.SAFE, Effect.RESTARTS, Symptom.LEAK, ~Dependencies.UNKNOWN),
-    Row(Proof.HANG, WayBack.SAFE, Effect.RESTARTS, Symptom.HANG, Dependencies.HEALTHY),
+    Row(Proof.LEAK, WayBack.SAFE, Effect.RESTARTS, Symptom.LEAK, Dependencies.HEALTHY),
     Row(Proof.LISTED_FIX, WayBack.SAFE, Crossing.NOTHING, Listing.LISTED),
     Row(Proof.DECLARED, WayBack.DECLARED, Crossing.RECENT, Declaration.SAFE),
     Row(Proof.UNDECLARED, WayBack.UNDECLARED, Crossing.RECENT),

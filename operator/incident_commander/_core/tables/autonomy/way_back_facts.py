@@ -36,15 +36,14 @@ class Effect(Flag):
     """The difference that the write makes, by Kubernetes' own fields. Labels and annotations follow the rest."""
 
     ADDS_CAPACITY = auto()
-    """It only raises replicas, autoscaler bounds, CPU, memory or the size of a volume."""
+    """It only raises replicas, autoscaler bounds or the size of a volume, or the CPU or memory of pods that have no
+    volume claim or folder of their node."""
     REPLACES_POD = auto()
-    """It replaces one failing pod that has no volume claim or folder of its node."""
+    """It replaces one failing pod without those."""
     RESTARTS = auto()
     """It restarts a Deployment or Rollout without those, and no release or edit came before the failure."""
-    RESTORES_ROUTE = auto()
-    """It restores only the target port of a Service that leads to no pod. A new selector may be a quarantine."""
     RESTORES_POD_FIELDS = auto()
-    """It restores only resources, probes or placement."""
+    """It restores only resources or probes."""
     RESTORES_SETTINGS = auto()
     """It restores a ConfigMap or other fields of a pod template, with the same images and executables."""
     RESTORES_RELEASE = auto()
@@ -57,11 +56,11 @@ class NewPods(Flag):
     """The state of all pods that have the change."""
 
     NOT_STARTED = auto()
-    """No changed container has started, because its image or something that it refers to is missing."""
+    """No changed container has started, for lack of a node, its image or something that it refers to."""
     REFUSING = auto()
     """Each exits before it is ready, and the error names a changed setting."""
     NEVER_READY = auto()
-    """None was ever ready. They crash, cannot be scheduled, have a wrong probe or have passed their deadline."""
+    """None was ever ready. They crash, have a wrong probe or have passed their deadline."""
     OTHER = auto()
     """One may have served, or may still be starting."""
 
@@ -70,24 +69,24 @@ class OtherPods(Flag):
     """The state of the pods that the write leaves or returns to."""
 
     SERVING = auto()
-    """For a revert, they provide every replica, so no pod starts. For a Service, one is ready. For one pod, all its
-    peers of the same revision are ready."""
+    """For a revert, they provide every replica, so no pod starts, and no requests are known to fail. For one pod, all
+    its peers of the same revision are ready."""
+    SOME = auto()
+    """For a revert, at least one is ready, and no requests are known to fail."""
     OTHER = auto()
-    """Some are gone or not ready."""
+    """Anything else."""
 
 
 class Symptom(Flag):
     """The kind of failure that was measured."""
 
     FIELD_BLAMED = auto()
-    """The scheduler or the kubelet blames a changed field: a request or placement that fits no node, a limit that
-    kills or throttles, or a probe that fails."""
+    """The scheduler or the kubelet blames a changed field: a request that fits no node, a limit that kills or
+    throttles, or a probe that fails."""
     EXHAUSTION = auto()
     """An OOM kill, saturated CPU, a full volume or an autoscaler at its maximum."""
     LEAK = auto()
     """The process's memory, connections, files or threads grow until they run out."""
-    HANG = auto()
-    """The process runs but does not answer."""
     OTHER = auto()
     """Anything else."""
 
@@ -96,9 +95,7 @@ class Dependencies(Flag):
     """The health of everything that the workload is known to call."""
 
     HEALTHY = auto()
-    """All of it runs in the cluster, and every pod is ready."""
-    NONE = auto()
-    """The workload's settings name nothing, and it reads no Secret."""
+    """All of it, if anything, runs in the cluster, and every pod is ready."""
     UNKNOWN = auto()
     """Something is unhealthy or cannot be seen, or a Secret may hold an address and no ServiceProfile lists them."""
 

@@ -8,7 +8,6 @@ from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._fixes.actions.patch.bounds import list_reductions
 from incident_commander._fixes.actions.patch.effects import starts_workload
-from incident_commander._fixes.planning.approval.invalid_edits import may_be_invalid
 from incident_commander._fixes.planning.approval.writes import Write, read_template
 from incident_commander._fixes.planning.autonomy.pod_states import is_steady
 from incident_commander._fixes.planning.replacement.order import TAKES_ONE_POD
@@ -18,7 +17,6 @@ from incident_commander.api.plan import ActionName
 
 RESOURCES = frozenset({"resources"})
 PROBES = frozenset({"livenessProbe", "readinessProbe", "startupProbe"})
-PLACEMENT = frozenset({"nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"})
 _CONTAINER_LISTS = ("containers", "initContainers")
 _FAILS_WHILE_READY = (Cause.REPLICA_DEGRADED, Cause.APP_NOT_ANSWERING, Cause.RESOURCE_LIMIT_REACHED)
 _COUNTS = ("/spec/replicas", "/spec/minReplicas", "/spec/maxReplicas")
@@ -50,40 +48,31 @@ def list_changed_fields(write: Write) -> set[str]:
 
 def _is_stateless(obj: Object) -> bool:
     """Return False for a claim, or a folder of a node to which the replacement may not return."""
-    is_daemon = (owner := find_controller(obj)) is not None and owner.kind == kinds.DAEMON_SET.kind
+    owner = find_controller(obj)
+    is_daemon = kinds.DAEMON_SET.kind in (fields.text(obj, "kind"), owner and owner.kind)
     uses_node = any("hostPath" in volume for volume in fields.items(pod_spec(obj), "volumes"))
     return not has_claims(obj) and (is_daemon or not uses_node)
 
 
 def _only_sizes(write: Write) -> bool:
     step = write.step
-    is_resize = step.action in (ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME)
-    return is_resize or (bool(step.operations) and all(operation.path in _COUNTS for operation in step.operations))
+    if step.action is ActionName.SET_RESOURCES:
+        return _is_stateless(write.situation.target)
+    only_counts = bool(step.operations) and all(operation.path in _COUNTS for operation in step.operations)
+    return only_counts or step.action is ActionName.EXPAND_VOLUME
 
 
 def _classify_revert(write: Write) -> Effect:
-    kind = write.step.target.kind
-    if kind == kinds.CONFIG_MAP.kind:
+    if write.step.target.kind == kinds.CONFIG_MAP.kind:
         return Effect.RESTORES_SETTINGS
-    if kind == kinds.SERVICE.kind:
-        return Effect.RESTORES_ROUTE if _has_lost_backends(write) else Effect.OTHER
     if not write.situation.revision_history.revisions or write.revision is None:
         return Effect.OTHER
     old, new = write.edit
     if _list_programs(old) != _list_programs(new):
         return Effect.RESTORES_RELEASE
     changed = list_changed_fields(write)
-    is_pod_fields = bool(changed) and changed <= RESOURCES | PROBES | PLACEMENT
+    is_pod_fields = bool(changed) and changed <= RESOURCES | PROBES
     return Effect.RESTORES_POD_FIELDS if is_pod_fields else Effect.RESTORES_SETTINGS
-
-
-def _has_lost_backends(write: Write) -> bool:
-    old, new = (fields.mapping(obj, "spec") for obj in write.edit)
-    return _omit_target_ports(old) == _omit_target_ports(new) and may_be_invalid(write.step, write.situation)
-
-
-def _omit_target_ports(spec: Object) -> Object:
-    return {**spec, "ports": [{**port, "targetPort": None} for port in fields.items(spec, "ports")]}
 
 
 def _list_programs(workload: Object) -> list[tuple[str, str, str]]:

@@ -39,5 +39,14 @@ def get_request_harm(derivation: Derivation) -> Harm:
     return next((harm for harm in Harm if format_name(harm) == stored), Harm.UNKNOWN)
 
 
+def are_requests_failing(derivation: Derivation) -> bool:
+    """Return True if the diagnosis, the coordinator or the detector has measured harm to requests."""
+    incident, requests = derivation.incident, get_request_harm(derivation)
+    if requests is not Harm.UNKNOWN:
+        return requests is not Harm.ENDED
+    firing = (alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING)
+    return incident.status.severe_harm is not None or any(map(is_regression, firing))
+
+
 def _has_ready_pod(workload: Situation) -> bool:
     return any(map(pods.is_ready, list_active_pods(workload)))

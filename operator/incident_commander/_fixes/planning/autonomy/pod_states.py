@@ -7,7 +7,7 @@ from incident_commander._core.ports import Object
 from incident_commander._core.tables.autonomy.way_back_facts import Effect, NewPods, OtherPods
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import is_updated_in_place, pod_spec
-from incident_commander._facts.kube.owners import find_owner, list_pods
+from incident_commander._facts.kube.owners import find_owner
 from incident_commander._facts.kube.revisions import pods_of_revision
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.workloads.config_state import has_started_since
@@ -45,26 +45,32 @@ def measure_new_pods(write: Write, *, is_setting_named: bool) -> NewPods:
         return NewPods.REFUSING
     if _may_have_reloaded(write):
         return NewPods.OTHER
-    if not started and (cause in _MISSING or any(map(_lacks_image, members))):
+    if not started and (cause in _MISSING or any(_lacks_image(pod) or is_unschedulable(pod) for pod in members)):
         return NewPods.NOT_STARTED
     is_overdue = fields.condition(write.situation.target, "Progressing").get("reason") == "ProgressDeadlineExceeded"
     are_stuck = bool(members) and all(pods.has_container_error(pod) or is_unschedulable(pod) for pod in members)
     return NewPods.NEVER_READY if cause.record.startup_only or is_overdue or are_stuck else NewPods.OTHER
 
 
-def measure_other_pods(write: Write, effect: Effect) -> OtherPods:
-    """Return whether the pods that the write leaves or returns to serve."""
+def measure_other_pods(write: Write, effect: Effect, *, are_requests_failing: bool) -> OtherPods:
+    """Return whether the pods that the write leaves or returns to serve. Being ready does not show that."""
     if effect is Effect.REPLACES_POD:
-        are_serving = _are_peers_ready(write)
-    elif effect is Effect.RESTORES_ROUTE:
-        are_serving = any(map(pods.is_ready, list_pods(write.after or {}, write.situation.related)))
-    else:
-        are_serving = keeps_old_pods(write)
-    return OtherPods.SERVING if are_serving else OtherPods.OTHER
+        return OtherPods.SERVING if _are_peers_ready(write) else OtherPods.OTHER
+    counts = _count_old_pods(write)
+    if are_requests_failing or not counts or not all(steady for steady, _ in counts):
+        return OtherPods.OTHER
+    return OtherPods.SERVING if keeps_old_pods(write) else OtherPods.SOME
 
 
 def keeps_old_pods(write: Write) -> bool:
     """Return True if a revert starts no pod, because the pods from before the change provide every replica."""
+    counts = _count_old_pods(write)
+    restarts = any(step.action is ActionName.RESTART_ROLLOUT for step in write.plan.steps)
+    return bool(counts) and all(0 < desired <= steady for steady, desired in counts) and not restarts
+
+
+def _count_old_pods(write: Write) -> list[tuple[int, int]]:
+    """Return each affected workload's number of steady pods from before the change, and its desired number."""
     if _is_config(write):
         new = set(map(fields.name, list_new_pods(write)))
         readers = write.impact.direct_dependants
@@ -72,9 +78,7 @@ def keeps_old_pods(write: Write) -> bool:
     else:
         old = pods_of_revision(write.revision, list_active_pods(write.situation)) if write.revision else []
         groups = [(write.situation.target, old)]
-    restarts = any(step.action is ActionName.RESTART_ROLLOUT for step in write.plan.steps)
-    are_whole = (0 < desired_pods(owner) <= sum(is_steady(p, write.now) for p in old) for owner, old in groups)
-    return bool(groups) and all(are_whole) and not restarts
+    return [(sum(is_steady(pod, write.now) for pod in old), desired_pods(owner)) for owner, old in groups]
 
 
 def list_new_pods(write: Write) -> list[Object]:

@@ -38,12 +38,12 @@ from incident_commander._fixes.planning.autonomy.crossing import (
     measure_declaration,
 )
 from incident_commander._fixes.planning.autonomy.effect import (
-    PLACEMENT,
     PROBES,
     RESOURCES,
     list_changed_fields,
     measure_effect,
 )
+from incident_commander._fixes.planning.autonomy.harm import are_requests_failing
 from incident_commander._fixes.planning.autonomy.pod_states import (
     is_unschedulable,
     list_new_pods,
@@ -58,7 +58,7 @@ from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.plan import POD_REPLACEMENTS, Plan, Step
 from incident_commander.errors import Refusal
 
-DEPENDENCIES_FACT = "dependencyHealth"
+DEPENDENCIES_FACT = "dependenciesHealthy"
 _SYMPTOMS = {
     Cause.MEMORY_LIMIT_TOO_LOW: Symptom.EXHAUSTION,
     Cause.CPU_THROTTLED: Symptom.EXHAUSTION,
@@ -68,9 +68,8 @@ _SYMPTOMS = {
     Cause.MEMORY_LEAK: Symptom.LEAK,
     Cause.RESOURCE_LIMIT_REACHED: Symptom.LEAK,
     Cause.DATABASE_CONNECTIONS_EXHAUSTED: Symptom.LEAK,
-    Cause.APP_NOT_ANSWERING: Symptom.HANG,
 }
-RESTART_CAUSES = frozenset(cause for cause, symptom in _SYMPTOMS.items() if symptom in Symptom.LEAK | Symptom.HANG)
+LEAK_CAUSES = frozenset(cause for cause, symptom in _SYMPTOMS.items() if symptom is Symptom.LEAK)
 """The causes whose proof needs ``DEPENDENCIES_FACT``."""
 _MAX_QUOTE_LENGTH = 40
 
@@ -82,6 +81,7 @@ class Findings(NamedTuple):
     has_changed: bool = True
     """Whether a release or an edit came before the failure."""
     may_have_migrated: bool = True
+    are_requests_failing: bool = True
     dependencies: Dependencies = Dependencies.UNKNOWN
     listing: Listing = Listing.NONE
 
@@ -107,10 +107,8 @@ def judge_way_back(derivation: Derivation, writes: Sequence[Write]) -> WayBackAn
             is_setting_named=any(names_reverted_setting(write, derivation.hypothesis) for write in writes),
             has_changed=facts.get("recentRollout") == "true" or "changedSinceStart" in facts,
             may_have_migrated="migrationUnknown" in omit_lost_log(facts) or any(map(explain_deployment_job, writes)),
-            dependencies=next(
-                (value for value in Dependencies if format_name(value) == facts.get(DEPENDENCIES_FACT)),
-                Dependencies.UNKNOWN,
-            ),
+            are_requests_failing=are_requests_failing(derivation),
+            dependencies=Dependencies.HEALTHY if DEPENDENCIES_FACT in facts else Dependencies.UNKNOWN,
             listing=Listing.LISTED if is_listed else Listing.NONE,
         )
     except Refusal:
@@ -126,6 +124,7 @@ def read_certified_findings(plan: Plan) -> Findings:
         is_setting_named=True,
         has_changed=False,
         may_have_migrated=False,
+        are_requests_failing=False,
         dependencies=Dependencies.HEALTHY,
         listing=Listing.LISTED if is_listed else Listing.NONE,
     )
@@ -173,7 +172,7 @@ def _measure_facts(write: Write, findings: Findings) -> WayBackFacts:
         crossing=measure_crossing(write),
         effect=effect,
         new_pods=measure_new_pods(write, is_setting_named=is_named) if effect in RESTORES_PODS else NewPods.OTHER,
-        other_pods=measure_other_pods(write, effect),
+        other_pods=measure_other_pods(write, effect, are_requests_failing=findings.are_requests_failing),
         symptom=Symptom.FIELD_BLAMED if is_blamed else _SYMPTOMS.get(write.plan.cause, Symptom.OTHER),
         dependencies=findings.dependencies,
         data_change=DataChange.POSSIBLE if may_have_migrated else DataChange.NONE,
@@ -187,8 +186,7 @@ def _is_field_blamed(write: Write) -> bool:
     is_limited = cause is Cause.QUOTA_EXCEEDED or (is_exhausted and list_reductions(*write.edit))
     is_probed = any(pods.phase(pod) == "Running" and not pods.is_ready(pod) for pod in members)
     return bool(
-        (changed & (RESOURCES | PLACEMENT) and any(map(is_unschedulable, members)))
-        or (changed & RESOURCES and is_limited)
+        (changed & RESOURCES and (is_limited or any(map(is_unschedulable, members))))
         or (changed & PROBES and (is_probed or cause is Cause.PROBE_MISCONFIGURED))
     )
 
