@@ -11,6 +11,7 @@ from incident_agents._voters.resolution.propose import is_confident, merge_runbo
 from incident_agents._voters.rulebook import Rulebook
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.ports import Cluster, Object
+from incident_commander._facts.changes.edited import CHANGE_CAUSE
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import normalise_template
 from incident_commander._fixes.guards.rejections import apply_rejections
@@ -24,8 +25,6 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Diagnosis
 from incident_commander.errors import Refusal
-
-_CHANGE_CAUSE = "kubernetes.io/change-cause"
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,5 +90,5 @@ def _drop_bookkeeping(obj: Object | None) -> Object | None:
     content = {name: value for name, value in obj.items() if name not in ("metadata", "status")}
     if template := fields.mapping(obj, "spec", "template"):
         content["spec"] = {**fields.mapping(obj, "spec"), "template": normalise_template(template)}
-    own = {key: value for key, value in annotations.items() if key != _CHANGE_CAUSE}
+    own = {key: value for key, value in annotations.items() if key != CHANGE_CAUSE[-1]}
     return {**content, "labels": fields.strings(obj, "metadata", "labels"), "annotations": own}

@@ -129,10 +129,10 @@ def require_untried(incident: Incident, plan: Plan, situations: Mapping[str, Sit
             raise Refusal("RevertDidNotHelp", message, summary=summary)
 
 
-def is_allowed_again(obj: Object | None, reverted_at: datetime) -> bool:
-    """Return True if a user has re-enabled remediation of the object since its revert."""
+def is_allowed_again(obj: Object | None, since: datetime) -> bool:
+    """Return True if a user has re-enabled remediation of the object after that time."""
     allowed_at = fields.moment(obj, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE)
-    return allowed_at is not None and allowed_at > reverted_at
+    return allowed_at is not None and allowed_at > since
 
 
 def _has_new_inputs(revert: FailedRevert, situations: Sequence[Situation]) -> bool:

@@ -56,6 +56,7 @@ def test_a_rollback_has_the_narrowest_class_that_covers_its_containers(old, new,
     ("added", "effect"),
     [
         ({"nodeSelector": {"pool": "gpu"}}, Effect.RESTORES_SETTINGS),
+        ({"tolerations": [{"operator": "Exists"}]}, Effect.RESTORES_SETTINGS),
         ({"serviceAccountName": "other"}, Effect.RESTORES_SETTINGS),
         (CLAIM, Effect.RESTORES_SETTINGS),
         ({"initContainers": [{"name": "setup", "image": "web:2"}]}, Effect.RESTORES_RELEASE),
@@ -111,9 +112,18 @@ def test_only_a_write_that_raises_sizes_adds_capacity(action, target, parameters
     assert classify(action, target, related, **parameters) is effect
 
 
-def test_a_service_has_no_class_even_if_it_leads_to_no_pod():
-    serving = spec.serving({"containerPort": 8080})
-    assert classify(ActionName.REVERT_CHANGE, spec.readdressed(8080, 9090), serving) is Effect.OTHER
+@pytest.mark.parametrize(
+    ("target", "related"),
+    [
+        (spec.readdressed(8080, 9090), spec.serving({"containerPort": 8080})),
+        (spec.service(), READY),
+        (spec.service({"app": "stock-next"}), READY),
+        (spec.renumbered(), READY),
+    ],
+    ids=["target port", "grown selector", "replaced selector", "other port"],
+)
+def test_a_service_has_no_class_even_if_it_leads_to_no_pod(target, related):
+    assert classify(ActionName.REVERT_CHANGE, target, related) is Effect.OTHER
 
 
 def test_a_config_map_holds_settings_and_a_cron_job_has_no_class():

@@ -9,6 +9,7 @@ import jsonpointer
 
 from incident_commander._core.ports import Object, Version
 from incident_commander._core.ports.change_history import Unavailable
+from incident_commander._facts.changes.edited import CHANGE_CAUSE
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.kube.ownership import find_controller
@@ -34,7 +35,7 @@ _LIFECYCLE = ("/metadata/ownerReferences", "/metadata/finalizers")
 """The garbage collector deletes an object whose owner is gone, and controllers add their finalizers again."""
 _BOOKKEEPING = (
     pointer("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt"),
-    pointer("metadata", "annotations", "kubernetes.io/change-cause"),
+    pointer(*CHANGE_CAUSE),
 )
 DATA_PATHS = ("/data", "/binaryData")
 _UNSTORED = {

@@ -15,8 +15,8 @@ from incident_commander._fixes.planning.approval.sensitive_edits import (
 )
 from incident_commander._fixes.planning.approval.writes import Source, Write, read_template
 from incident_commander._fixes.planning.config_values import ValueChange
+from incident_commander._fixes.planning.failed_reverts import is_allowed_again
 from incident_commander.api import kinds
-from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 
 
 def iter_sensitive_settings(write: Write) -> Iterator[tuple[str, ValueChange]]:
@@ -59,8 +59,7 @@ def explain_repeated_edit(write: Write) -> str | None:
     """State that the journal has the object's last edit twice, unless a user has allowed fixes again since."""
     if write.source is None or (read_template(write.before) and not write.step.changes_pod_template):
         return None
-    allowed_at = fields.moment(write.situation.target, "metadata", "annotations", ANNOTATION_ALLOWED_SINCE)
-    if allowed_at and write.changed_at and allowed_at >= write.changed_at:
+    if write.changed_at and is_allowed_again(write.situation.target, write.changed_at):
         return None
     recorded = (_read_deployed(version.content) for version in write.situation.versions or () if version.content)
     edits = list(pairwise(state for state, _ in groupby(recorded)))
