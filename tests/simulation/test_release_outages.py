@@ -16,7 +16,7 @@ from incident_rehearsal._simulator.world import World
 from tests.simulation.test_release_watch import APPLICATION, MAX_FIX_SECONDS, PROXY
 
 
-async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False):
+async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False, store=None):
     world = World(1, target_labels=True)
     policy = build_policy(Mode.AUTO, detection="Watch", verification={"windowSeconds": 180})
     system = RehearsedSystem(world, policies=[policy])
@@ -34,9 +34,16 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False)
             is_up, labels = not any(image.endswith("api:2") for image in images), {"instance": "http://api.shop/"}
             yield "probe_success", labels, float(is_up)
             yield "probe_http_status_code", labels, float(200 if is_up else status)
+        if "passing probe" in seen_by:
+            yield "probe_success", {"instance": "http://api.shop/about"}, 1.0
+            yield "probe_http_status_code", {"instance": "http://api.shop/about"}, 200.0
 
     world.prometheus.exporters["http"] = scrape
-    api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=float(c.tag == "2")), ("1", "2"), 2)
+    env = {"STORE": "http://store"} if store else {}
+    api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=float(c.tag == "2")), ("1", "2"), 2, env=env)
+    if store:
+        Service(world, "shop", "store", lambda _: store, ("1",), 1).deploy()
+        await system.engine.run(seconds=600)
     web = Service(
         world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1", "2"), 2, env={"API": "http://api"}
     )
@@ -76,6 +83,23 @@ async def test_client_errors_that_a_probe_confirms_are_rolled_back_without_proof
     await system.engine.run(seconds=150)
     (incident,) = system.incidents()
     assert (incident.status.phase, incident.status.plan.autonomy.link) == (Phase.VERIFYING, "Fitting")
+
+
+@pytest.mark.slow
+async def test_one_failing_probe_of_two_needs_no_request_rate():
+    system, _ = await release({"probe", "passing probe"})
+    await system.engine.run(seconds=180)
+    (incident,) = system.incidents()
+    assert (incident.status.phase, incident.status.plan.autonomy.rule) == (Phase.VERIFYING, "DeclaredFix")
+
+
+@pytest.mark.slow
+async def test_a_probe_dates_the_failure_and_clears_the_chronic_error_of_a_dependency():
+    line = "ERROR report not sent: x509: certificate has expired or is not yet valid"
+    system, _ = await release({"probe"}, store=Behaviour(periodic_log=line, periodic_log_seconds=120))
+    await system.engine.run(seconds=180)
+    (incident,) = system.incidents()
+    assert (incident.status.cause, incident.status.phase) == ("HarmfulChange", Phase.VERIFYING)
 
 
 @pytest.mark.slow

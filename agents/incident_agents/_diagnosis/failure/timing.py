@@ -20,6 +20,7 @@ from incident_commander._facts.kube.listing import SYSTEM
 from incident_commander._facts.logs.rates import MIN_RISE_FACTOR
 from incident_commander._facts.promql.alert_expression import COUNTER_SUFFIXES, get_expression, list_selectors
 from incident_commander.api import kinds
+from incident_commander.api.detection import is_regression
 from incident_commander.api.incident import Alert
 
 _SCRAPE_LAG_SECONDS, _MIN_SERIES_SECONDS = 60, 300
@@ -132,10 +133,11 @@ def _date_alert(case: Case, alert: Alert, ref: str) -> float:
     An alert of unknown kind is taken to be about requests if its workload has request metrics or spans.
     """
     measure, alerted_at = measure_of(alert.name), alert.starts_at.timestamp()
-    for symptom in case.evidence.symptoms:
-        if symptom.fingerprint == alert.fingerprint and symptom.traffic is not None:
+    for symptom in (symptom for symptom in case.evidence.symptoms if symptom.fingerprint == alert.fingerprint):
+        if symptom.traffic is not None or (symptom.step and symptom.quantity.is_service_level):
             return symptom.step.last_normal_at if symptom.step else 0.0
-    if measure in _REQUEST_MEASURES and (outage := next((o for o in find_outages(case) if ref in o.path), None)):
+    is_about_requests = measure in _REQUEST_MEASURES or is_regression(alert)
+    if is_about_requests and (outage := next((o for o in find_outages(case) if ref in o.path), None)):
         return min(alerted_at, outage.onset[0])
     failing = case.list_unhealthy_pods(case.by_ref[ref]) if ref in case.by_ref else []
     if is_status_or_scrape_alert(alert):
