@@ -46,7 +46,7 @@ def list_links(objects: Objects) -> tuple[Link, ...]:
         *_link_services(objects, topology),
         *_link_autoscalers(objects, topology),
     ]
-    all_links += (*iter_calls(objects, topology), *_link_ingress_controllers(objects, topology))
+    all_links += (*iter_calls(objects, topology), *link_ingress_controllers(objects, topology))
     return tuple({(link.effect, link.cause, link.relation): link for link in reversed(all_links)}.values())[::-1]
 
 
@@ -76,7 +76,7 @@ def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
             yield Link(reference(hpa), reference(target), Relation.SCALES, f"the HPA {fields.name(hpa)} scales it")
 
 
-def _link_ingress_controllers(objects: Objects, topology: Topology) -> Iterator[Link]:
+def link_ingress_controllers(objects: Objects, topology: Topology) -> Iterator[Link]:
     """Link each controller to the backends of its own namespace's Ingresses."""
     pods_of_controllers = filter(is_controller, objects.get(kinds.POD.resource, ()))
     for namespace, controller in sorted(

@@ -13,6 +13,7 @@ from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.metrics.sessions import find_session_holders
 from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref, reference
+from incident_commander._facts.workloads.dependencies import link_ingress_controllers
 from incident_commander._facts.workloads.health import assess_workload_health
 from incident_commander._facts.workloads.relations import Edge, Relation, build_graph
 from incident_commander._facts.workloads.topology import Topology
@@ -61,6 +62,9 @@ def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
         return Concern(True, routing_fault)
     if target is not None and _may_block_scheduling(topology, ref, target):
         return Concern(True, f"{ref} is cordoned, and {target} has unschedulable pods")
+    # A controller's series no longer name a backend whose route is broken.
+    if (target_owner, ref_owner) in {(k.effect, k.cause) for k in link_ingress_controllers(evidence.objects, topology)}:
+        return Concern(True, f"{ref} is behind an Ingress, and {target} is an ingress controller")
     edges = [edge for edge in build_graph(evidence, with_implied=True).edges if edge.relation in _DEPENDENCY_RELATIONS]
     if target_owner is not None and (
         _reaches(edges, target_owner, ref_owner) or _reaches(edges, ref_owner, target_owner)
