@@ -13,6 +13,7 @@ from incident_commander.errors import NotDelivered
 from incident_rehearsal._simulator.behaviour import Behaviour
 from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
 from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.dataplane.volumes import Volumes
 from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem
@@ -52,8 +53,18 @@ class PresetShop:
             world, "shop", "users", lambda _: Behaviour(requests_per_second={"web": 20}), ("1",), 1, port=None
         ).deploy()
 
-    def add_service(self, name):
-        Service(self.world, "shop", name, lambda _: HEALTHY, ("1",), 1).deploy()
+    def add_service(self, name, claim=""):
+        if claim:
+            self.add_claims(claim)
+        Service(self.world, "shop", name, lambda _: HEALTHY, ("1",), 1, claim=claim).deploy()
+
+    def add_claims(self, *names):
+        Volumes(self.world)
+        self.world.apply(kinds.STORAGE_CLASS, None, {"metadata": {"name": "disk"}, "provisioner": "disk.example"})
+        for name in names:
+            spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+            spec["storageClassName"] = "disk"
+            self.world.apply(kinds.PERSISTENT_VOLUME_CLAIM, "shop", {"metadata": {"name": name}, "spec": spec})
 
     async def send(self, notice, key, thread=""):
         if self.is_pager_down:

@@ -92,6 +92,24 @@ async def test_an_existing_address_and_a_credential_are_vetoes(url, codes):
     assert ([c.code for c in autonomy.concerns], autonomy.decision) == (codes, "Ask" if codes else "Apply"), autonomy
 
 
+@pytest.mark.parametrize(("host", "codes"), [("files-eu", ["ChangedAddress"]), ("flies", []), ("pages", [])])
+@pytest.mark.parametrize("source", ["variable", "ConfigMap"])
+async def test_a_move_to_a_service_with_a_volume_is_a_veto(source, host, codes):
+    usual, address = {"SOURCE": "http://files:80"}, {"SOURCE": f"http://{host}:80"}
+    shop = PresetShop(fail_if(lambda c: address.items() <= c.env.items()), env=usual if source == "variable" else {})
+    shop.upgrade_settings(**usual)
+    shop.add_service("files")
+    shop.add_service("pages")
+    shop.add_service("files-eu", claim="data")
+    await shop.settle()
+    if source == "variable":
+        shop.web.roll_out(env=address)
+    else:
+        shop.upgrade_settings(**address)
+    autonomy = await shop.decide()
+    assert ([c.code for c in autonomy.concerns], autonomy.decision) == (codes, "Ask" if codes else "Apply"), autonomy
+
+
 async def test_never_also_stops_a_recommendation_for_git():
     shop = await PresetShop(fail_if(lambda c: c.tag == "2")).settle()
     flux = {"kustomize.toolkit.fluxcd.io/name": "shop", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"}

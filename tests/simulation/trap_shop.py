@@ -4,7 +4,6 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
-from incident_rehearsal._simulator.dataplane.volumes import Volumes
 from tests.simulation.preset_shop import SETTINGS, PresetShop
 from tests.simulation.release_shop import merge
 
@@ -73,12 +72,7 @@ class TrapShop(PresetShop):
         )
         container, pod = {"envFrom": READS}, POD_EDITS["init"] if "no-init" in trap.edits else {}
         if trap.has_claim:
-            Volumes(self.world)
-            self.world.apply(kinds.STORAGE_CLASS, None, {"metadata": {"name": "disk"}, "provisioner": "disk.example"})
-            for name in ("data", "other"):
-                spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
-                spec["storageClassName"] = "disk"
-                self.world.apply(kinds.PERSISTENT_VOLUME_CLAIM, "shop", {"metadata": {"name": name}, "spec": spec})
+            self.add_claims("data", "other")
             container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
             pod = pod | {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
         self.web.roll_out(container=container, pod=pod)

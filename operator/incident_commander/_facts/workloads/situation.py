@@ -30,6 +30,8 @@ class Situation:
     """Workloads that call the target through one of its Services."""
     other_backends: Sequence[Object] = ()
     """The other Deployments with ready pods that all Services of a Deployment select. Read with its callers."""
+    stateful_services: Collection[str] = ()
+    """The names of the namespace's Services whose pods have a volume claim. Read with the target's callers."""
     config_maps: Sequence[Object] = ()
     """Metadata of the ConfigMaps that the target's pods read."""
     secret_edits: Mapping[str, datetime] = field(default_factory=dict)

@@ -40,6 +40,8 @@ SERVICES = [
         ("api", 80, {"a": "1"}),
         ("next", 80, {"a": "2"}),
         ("main", 5432, {"a": "3"}),
+        ("other", 5432, {"a": "4"}),
+        ("redis", 6379, {"a": "5"}),
         ("partner", 80, {}),
     )
 ]
@@ -174,6 +176,8 @@ def find_category(before, after, services):
         ("PGHOST", "blue", "green", "a database address"),
         ("REDIS_DB", "0", "1", "a database address"),
         ("STORE", "main:5432", "other:5432", "a database address"),
+        ("STORE", "main:5432", "absent:5432", None),
+        ("STORE", "pg://a:1@main:5432", "pg://a:2@absent:5432", "a credential"),
         ("STORE", "main", "other", "a database address"),
         ("RATES", "http://api", "https://rates.example", "an external address"),
         ("RATES", "https://rates.example", "http://api", "an external address"),

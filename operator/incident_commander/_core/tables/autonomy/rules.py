@@ -57,8 +57,8 @@ class Veto(Enum):
 
     MIGRATION = Objection("A migration was observed in a log of the release or of its hooks.", WayBack.UNSAFE)
     CHANGED_ADDRESS = Objection(
-        "The change moved a database, bucket, queue or external service, or selected another place on a persistent "
-        "volume. An address that leads nowhere does not count.",
+        "The change moved a database, bucket, queue, external service or Service with a volume claim, or selected "
+        "another place on a persistent volume. An address that leads nowhere does not count.",
         WayBack.DOUBTFUL,
     )
     CHANGED_CREDENTIAL = Objection(

@@ -45,9 +45,10 @@ _MAX_DEPTH = 16
 def iter_sensitive_edits(
     before: Object, after: Object, services: Sequence[Object]
 ) -> Iterator[tuple[str, ValueChange]]:
-    """Yield each sensitive difference between two versions of an object, with its category."""
+    """Yield each sensitive difference between two versions, with its category. A dangling address is only a typo."""
     for context, change in _diff_settings(before, after, ()):
-        if category := _classify(context, change, services):
+        category = _classify(context, change, services)
+        if category and (category == CREDENTIAL or not change.is_dangling(services)):
             yield category, change
 
 

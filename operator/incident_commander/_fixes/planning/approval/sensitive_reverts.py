@@ -21,12 +21,11 @@ _MAX_NAME_LENGTH = 60
 
 
 def explain_changed_address(write: Write) -> str | None:
-    """Name a changed address to which data may have moved. One that leads nowhere is a typo."""
-    services = write.situation.related.get(kinds.SERVICE.resource, ())
+    """Name a changed address to which data may have moved."""
     moved = [
         f"{category} of {write.step.target}{_name(change)}"
         for category, change in _iter_reverted(write)
-        if category != CREDENTIAL and not change.is_dangling(services)
+        if category != CREDENTIAL
     ]
     if len(moved) == 1 and write.plan.cause is Cause.DNS_RESOLUTION_FAILURE:
         return None  # With several, it is not known which one does not resolve.
