@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander.errors import MetricsUnavailable
 from tests.simulation.test_last_working_state import admit_within_quota
 from tests.simulation.trap_shop import Trap, TrapShop
 
@@ -143,3 +144,26 @@ async def test_the_same_workload_is_fixed_after_an_ordinary_mistake(fault, proof
     await shop.spring()
     autonomy = await shop.decide()
     assert (autonomy.decision, autonomy.proof) == ("Apply", proof), autonomy.reason
+
+
+@pytest.mark.parametrize(("status", "decision"), [(200, "Apply"), (404, "Ask"), (503, "Ask"), (None, "Ask")])
+async def test_voters_measure_that_the_previous_pods_serve(status, decision, monkeypatch):
+    """Only one of two probes shows the failure, which begins too late for the detector. None: the query fails."""
+    shop, statuses = TrapShop(Trap("missing-key", "kubernetes", **ROLLING)), {"": 200, "tags": 200}
+
+    def probe():
+        for path, code in statuses.items():
+            yield "probe_success", {"instance": f"http://web.shop/{path}"}, float(code == 200)
+            yield "probe_http_status_code", {"instance": f"http://web.shop/{path}"}, float(code)
+
+    async def fail(*_):
+        raise MetricsUnavailable("Prometheus does not respond")
+
+    shop.world.prometheus.exporters["probes"] = probe
+    await shop.settle()
+    await shop.spring()
+    await shop.run(100)
+    if status is None:
+        monkeypatch.setattr("incident_agents._voters.current_harm.read_service", fail)
+    statuses["tags"] = status or 200
+    assert (await shop.decide()).decision == decision

@@ -17,7 +17,7 @@ from weakref import WeakValueDictionary
 
 import structlog
 
-from incident_agents._voters.current_harm import mark_ended_harm
+from incident_agents._voters.current_harm import doubts_previous_pods, mark_ended_harm
 from incident_agents._voters.proposed.alternatives import advise_on_delegation
 from incident_agents._voters.proposed.backends import require_measured_backends
 from incident_agents._voters.proposed.warm_up import require_warmed_up
@@ -44,7 +44,7 @@ from incident_commander._fixes.guards.rejections import apply_rejections
 from incident_commander._fixes.guards.stored.policies import read_policies
 from incident_commander._fixes.planning.approval.callers import list_reverted_services
 from incident_commander._fixes.planning.approval.writes import list_writes
-from incident_commander._fixes.planning.change_steps import list_restored_targets
+from incident_commander._fixes.planning.change_steps import REQUESTS_DOUBTED, list_restored_targets
 from incident_commander._fixes.planning.deployments import list_needed, list_rollout_edits
 from incident_commander._fixes.planning.fix_proposals.provenance import require_enabled
 from incident_commander._fixes.planning.fix_proposals.steps import RUNBOOK_NAME, ProposedFix
@@ -292,28 +292,30 @@ class RulebookReader:
             rulebook = await read(refs)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await read([*refs, *pods])
-        derive = partial(
-            derive_candidates,
-            incident=incident,
-            hypotheses=hypotheses,
-            runbooks=runbooks,
-            policy=rulebook.policy,
-            now=issued_at,
-            tried=tried,
-        )
-        derived = derive(
-            situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
-        )
+
+        def derive() -> Candidates:
+            return derive_candidates(
+                incident=incident,
+                hypotheses=hypotheses,
+                runbooks=runbooks,
+                situations=rulebook.situations,
+                policy=rulebook.policy,
+                now=issued_at,
+                tried=tried,
+                check=rulebook.refuse,
+                restrict=rulebook.apply_affected_policies,
+            )
+
+        derived = derive()
         if derived.plans and (stuck := list_stuck_pods(derived.plans[0], rulebook.situations)):
             rulebook = await read([*refs, *pods, *map(build_target_ref, stuck)])
-            derived = derive(
-                situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
-            )
+            derived = derive()
+        if await doubts_previous_pods(self._cluster, self._metrics, incident, derived.plans, now):
+            hypotheses = [h.model_copy(update={"facts": h.facts | {REQUESTS_DOUBTED: "true"}}) for h in hypotheses]
+            derived = derive()
         if called := await self._add_remote_callers(derived.plans, rulebook.situations, now):
             rulebook = replace(rulebook, situations={**rulebook.situations, **called})
-            derived = derive(
-                situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
-            )
+            derived = derive()
         names = dict.fromkeys(
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )

@@ -19,6 +19,8 @@ MEASURED_HARM = "measuredHarm"
 LAST_WORKING_STATE, FAILURE_LINK, SUSPECTED_CHANGE = "lastWorkingState", "failureLink", "suspectedChange"
 NEXT_REMEDY, REVERT_EFFECTS, UNUSUAL_EDIT = "nextRemedy", "revertEffects", "unusualEdit"
 REQUEST_HARM, CHANGE_FIT = "requestHarm", "changeFit"
+REQUESTS_DOUBTED = "requestsDoubted"
+"""Set by a voter whose own measurement does not show that the previous pods serve."""
 CHANGE_SET, FAILING_WORKLOADS = "changeSet", "failingWorkloads"
 MIN_BULK_WORKLOADS = 3
 """The same edit of this many workloads is one change, which gets one plan."""

@@ -67,3 +67,5 @@ PROOF_TABLE: tuple[Row[Proof, WayBack], ...] = (
     Row(Proof.SEVERAL_DEPLOYMENTS, WayBack.UNKNOWN, Crossing.SEVERAL),
     Row(Proof.NO_PROOF, WayBack.UNKNOWN),
 )
+SERVING_PROOFS = frozenset({Proof.NEVER_SERVED, Proof.NEVER_STARTED, Proof.REFUSED_SETTING})
+"""The proofs which claim that the previous pods still serve."""

@@ -69,10 +69,11 @@ class OtherPods(Flag):
     """The state of the pods that the write leaves or returns to."""
 
     SERVING = auto()
-    """For a revert, they provide every replica, so no pod starts, and no requests are known to fail. For one pod, all
-    its peers of the same revision are ready."""
+    """For a revert, they provide every replica, so no pod starts, and their requests succeed. Each voter reads the
+    last minute of all request metrics and probes that the workload and its callers have. For one pod, all its peers of
+    the same revision are ready."""
     SOME = auto()
-    """For a revert, at least one is ready, and no requests are known to fail."""
+    """For a revert, at least one is ready, and the requests succeed likewise."""
     OTHER = auto()
     """Anything else."""
 

@@ -5,7 +5,7 @@ from incident_commander._core.tables.autonomy.facts import Harm
 from incident_commander._facts.kube import pods
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.derivation import Derivation
-from incident_commander._fixes.planning.change_steps import REQUEST_HARM
+from incident_commander._fixes.planning.change_steps import REQUEST_HARM, REQUESTS_DOUBTED
 from incident_commander._fixes.planning.prevention import is_preventive
 from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander.api.detection import AlertDoubt, is_detected, is_regression, is_unconfirmed
@@ -40,7 +40,9 @@ def get_request_harm(derivation: Derivation) -> Harm:
 
 
 def are_requests_failing(derivation: Derivation) -> bool:
-    """Return True if the diagnosis, the coordinator or the detector has measured harm to requests."""
+    """Return True if the voter, the diagnosis, the coordinator or the detector has measured harm to requests."""
+    if REQUESTS_DOUBTED in derivation.hypothesis.facts:
+        return True
     incident, requests = derivation.incident, get_request_harm(derivation)
     if requests is not Harm.UNKNOWN:
         return requests is not Harm.ENDED
