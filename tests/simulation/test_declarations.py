@@ -5,7 +5,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.names import ANNOTATION_ROLLBACK
-from tests.simulation.preset_shop import PresetShop
+from tests.simulation.preset_shop import SETTINGS, PresetShop
 
 TEN_SETTINGS = {f"OPTION_{number}": "on" for number in range(10)}
 
@@ -94,10 +94,10 @@ async def test_an_existing_address_and_a_credential_are_vetoes(url, codes):
 
 @pytest.mark.parametrize(("host", "codes"), [("files-eu", ["ChangedAddress"]), ("flies", []), ("pages", [])])
 @pytest.mark.parametrize("source", ["variable", "ConfigMap"])
-async def test_a_move_to_a_service_with_a_volume_is_a_veto(source, host, codes):
+async def test_a_move_to_a_service_with_a_volume_is_a_veto(source, host, codes, monkeypatch):
     usual, address = {"SOURCE": "http://files:80"}, {"SOURCE": f"http://{host}:80"}
+    monkeypatch.setitem(SETTINGS, "SOURCE", usual["SOURCE"])
     shop = PresetShop(fail_if(lambda c: address.items() <= c.env.items()), env=usual if source == "variable" else {})
-    shop.upgrade_settings(**usual)
     shop.add_service("files")
     shop.add_service("pages")
     shop.add_service("files-eu", claim="data")

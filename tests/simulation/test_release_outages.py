@@ -16,7 +16,12 @@ from incident_rehearsal._simulator.world import World
 from tests.simulation.test_release_watch import APPLICATION, MAX_FIX_SECONDS, PROXY
 
 
-async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False, store=None):
+def log_in_store(world, line):
+    (process,) = (process for pod, process in world.kubelet.running() if pod["metadata"]["labels"]["app"] == "store")
+    process.write_log(f"{world.clock.now():%FT%TZ} {line}")
+
+
+async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False, store_error=""):
     world = World(1, target_labels=True)
     policy = build_policy(Mode.AUTO, detection="Watch", verification={"windowSeconds": 180})
     system = RehearsedSystem(world, policies=[policy])
@@ -39,11 +44,10 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False,
             yield "probe_http_status_code", {"instance": "http://api.shop/about"}, 200.0
 
     world.prometheus.exporters["http"] = scrape
-    env = {"STORE": "http://store"} if store else {}
+    env = {"STORE": "http://store"} if store_error else {}
     api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=float(c.tag == "2")), ("1", "2"), 2, env=env)
-    if store:
-        Service(world, "shop", "store", lambda _: store, ("1",), 1).deploy()
-        await system.engine.run(seconds=600)
+    if store_error:
+        Service(world, "shop", "store", lambda _: Behaviour(), ("1",), 1).deploy()
     web = Service(
         world, "shop", "web", lambda _: Behaviour(upstreams=("api",)), ("1", "2"), 2, env={"API": "http://api"}
     )
@@ -51,6 +55,9 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False,
     for service in (api, web, users):
         service.deploy()
     await system.engine.run(seconds=380)  # The alert then coincides with the first sample of the error rate.
+    for _ in range(5) if store_error else ():
+        await system.engine.run(seconds=120)
+        log_in_store(world, store_error)
     for service in (api, web) if also_web else (api,):
         service.roll_out(tag="2")
     return system, world.clock.now()
@@ -96,7 +103,7 @@ async def test_one_failing_probe_of_two_needs_no_request_rate():
 @pytest.mark.slow
 async def test_a_probe_dates_the_failure_and_clears_the_chronic_error_of_a_dependency():
     line = "ERROR report not sent: x509: certificate has expired or is not yet valid"
-    system, _ = await release({"probe"}, store=Behaviour(periodic_log=line, periodic_log_seconds=120))
+    system, _ = await release({"probe"}, store_error=line)
     await system.engine.run(seconds=180)
     (incident,) = system.incidents()
     assert (incident.status.cause, incident.status.phase) == ("HarmfulChange", Phase.VERIFYING)
