@@ -45,7 +45,8 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False,
 
     world.prometheus.exporters["http"] = scrape
     env = {"STORE": "http://store"} if store_error else {}
-    api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=float(c.tag == "2")), ("1", "2"), 2, env=env)
+    errors = {"1": 0.0, "2": 0.0 if store_error else 1.0}  # An access log with errors would date the failure too.
+    api = Service(world, "shop", "api", lambda c: Behaviour(error_ratio=errors[c.tag]), ("1", "2"), 2, env=env)
     if store_error:
         Service(world, "shop", "store", lambda _: Behaviour(), ("1",), 1).deploy()
     web = Service(
