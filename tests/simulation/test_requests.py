@@ -10,7 +10,7 @@ from incident_commander.api.role import Role
 from incident_rehearsal._simulator.cluster import RehearsedCluster
 from tests.simulation.run import COMPONENTS, rehearse
 
-ALL, OF_A_VOTER = 320, 44
+ALL, OF_A_VOTER = 348, 52
 """Until the patch."""
 BYTES = 51_000
 """Of the record as JSON when everything is over."""
