@@ -27,6 +27,7 @@ from incident_commander._facts.kube.ownership import (
 from incident_commander._facts.kube.pods import exposes_port
 from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.kube.selectors import matches_selector
+from incident_commander._facts.kube.storage import list_stateful_services
 from incident_commander._facts.metrics.queues.bindings import Origin
 from incident_commander._facts.metrics.queues.producers import list_consumed, select_producers
 from incident_commander._facts.metrics.service.profiles import read_profiles
@@ -187,7 +188,7 @@ async def read_situation(
         versions=versions,
         callers=callers,
         other_backends=other_backends,
-        stateful_services=_list_stateful_services(unfiltered),
+        stateful_services=list_stateful_services(unfiltered),
         config_maps=[kinds.CONFIG_MAP.body(metadata=config["metadata"]) for config in config_maps],
         config_versions={
             fields.name(config): await _read_versions(changes, kinds.CONFIG_MAP, config) or ()
@@ -232,18 +233,6 @@ async def _read_custom_resource(cluster: Cluster, kind: Kind, target: TargetRef)
 def _list_own_services(workload: Object, listed: Objects) -> list[Object]:
     labels = fields.strings(workload, "spec", "template", "metadata", "labels")
     return [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
-
-
-def _list_stateful_services(listed: Objects) -> set[str]:
-    """Name the Services that select pods with a claim. A ReplicaSet stands for pods that were skipped."""
-    running = (o for o in listed.get(kinds.REPLICA_SET.resource, ()) if fields.integer(o, "status", "replicas"))
-    members = (*listed.get(kinds.POD.resource, ()), *(fields.mapping(o, "spec", "template") for o in running))
-    labels = [fields.strings(pod, "metadata", "labels") for pod in members if list_claims(pod)]
-    return {
-        fields.name(service)
-        for service in listed.get(kinds.SERVICE.resource, ())
-        if any(selects(fields.strings(service, "spec", "selector"), own) for own in labels)
-    }
 
 
 async def _read_other_backends(cluster: Cluster, deployment: Object, listed: Objects) -> list[Object]:

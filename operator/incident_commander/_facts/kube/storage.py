@@ -5,8 +5,9 @@ from collections.abc import Iterator
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.ownership import list_claims
+from incident_commander._facts.kube.ownership import Objects, list_claims, selects
 from incident_commander._facts.kube.pods import all_containers
+from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_DISPOSABLE_VOLUMES
 
 _SCRATCH = re.compile(r"(?:^|/)\.?(?:tmp|temp|run|pids?|locks?|cache|scratch)(?:/|$)")
@@ -26,6 +27,18 @@ def is_scratch(folder: str) -> bool:
 def has_claims(obj: Object) -> bool:
     """Return True if the pod or workload mounts a PVC or has ``volumeClaimTemplates``."""
     return bool(list_claims(_pod(obj)) or fields.items(obj, "spec", "volumeClaimTemplates"))
+
+
+def list_stateful_services(objects: Objects) -> set[str]:
+    """Name the Services that select pods with a claim. A ReplicaSet stands for pods that were not read."""
+    running = (o for o in objects.get(kinds.REPLICA_SET.resource, ()) if fields.integer(o, "status", "replicas"))
+    members = filter(has_claims, (*objects.get(kinds.POD.resource, ()), *running))
+    labels = [fields.strings(_pod(member), "metadata", "labels") for member in members]
+    return {
+        fields.name(service)
+        for service in objects.get(kinds.SERVICE.resource, ())
+        if any(selects(fields.strings(service, "spec", "selector"), own) for own in labels)
+    }
 
 
 def list_claim_writers(workload: Object) -> set[str]:

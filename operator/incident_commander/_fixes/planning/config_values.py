@@ -3,7 +3,7 @@
 import json
 import re
 import tomllib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
 import yaml
@@ -80,6 +80,11 @@ class ValueChange:
         return any(_service_offers_address(address, services) for address in old) and any(
             _service_offers_address(address, services) is False for address in new
         )
+
+    def switches_store(self, services: Sequence[Object], stateful: Collection[str]) -> bool:
+        """Return True if an address moved from or to one of the ``stateful`` Services, and is not dangling."""
+        hosts = self.list_changed_hosts(fields.namespace(services[0])) if services else set()
+        return len(hosts) > 1 and not hosts.isdisjoint(stateful) and not self.is_dangling(services)
 
     def list_changed_hosts(self, namespace: str) -> set[str]:
         """Return the hosts of the added and removed addresses. Those in the namespace or pod have no dots."""

@@ -66,7 +66,7 @@ class Authority:
             self.reader, self.journal, rollback.list_reversals(now), objects, is_undo=False
         ):
             raise Refusal(Reason.ROLLBACK_FORBIDDEN, barrier)
-        vetoes = list_vetoes(plan, rollback.objects, rollback.hooks, objects[kinds.SERVICE.resource])
+        vetoes = list_vetoes(plan, rollback.objects, rollback.hooks, objects)
         message = _describe_findings([*vetoes, *list_uncovered_writes(plan, rollback.objects, namespace)])
         if message and not (
             _is_approved(incident, plan) and (not vetoes or redact(message) in (plan.approval_reason or ""))

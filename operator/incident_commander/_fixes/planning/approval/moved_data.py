@@ -8,7 +8,6 @@ from incident_commander._facts.kube.storage import iter_claim_mounts
 from incident_commander._facts.workloads.dependants import find_dependants
 from incident_commander._fixes.planning.approval.edits import iter_reverted_settings
 from incident_commander._fixes.planning.approval.writes import Write
-from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 
@@ -24,8 +23,9 @@ def explain_moved_data(write: Write) -> str | None:
     if write.source is None or (write.revision is not None and write.situation.revision_history.has_started() is False):
         return None
     folders = {mount.get("mountPath", "") for user in _iter_users(write) for _, mount in iter_claim_mounts(user)} - {""}
+    services = write.situation.related.get(kinds.SERVICE.resource, ())
     for change in iter_reverted_settings(write):
-        if _switches_store(write, change):
+        if change.switches_store(services, write.situation.stateful_services):
             return f"the change to {write.step.target} moved from or to a Service with data, and may be a cutover"
         added = map(PurePosixPath, set(_PATH.findall(change.new)) - set(_PATH.findall(change.old)))
         is_moved = change.key != "mountPath" and any(path.is_relative_to(f) for path in added for f in folders)
@@ -35,12 +35,6 @@ def explain_moved_data(write: Write) -> str | None:
                 "and data may already be there"
             )
     return None
-
-
-def _switches_store(write: Write, change: ValueChange) -> bool:
-    hosts, situation = change.list_changed_hosts(write.step.target.namespace or ""), write.situation
-    is_switch = len(hosts) > 1 and not hosts.isdisjoint(situation.stateful_services)
-    return is_switch and not change.is_dangling(situation.related.get(kinds.SERVICE.resource, ()))
 
 
 def _iter_users(write: Write) -> Iterator[Object]:
