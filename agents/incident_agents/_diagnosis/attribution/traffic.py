@@ -25,7 +25,9 @@ def list_traffic(outage: Outage) -> list[Symptom]:
 
 
 def is_traffic_known(outage: Outage) -> bool:
-    """Return True if the request rate was measured both before and after the step."""
+    """Return True if the request rate was measured before and after the step, or is a probe's, which is fixed."""
+    if outage.symptom.quantity is Quantity.AVAILABILITY:
+        return True
     return any(_compare(s, s.traffic or (), outage.step)[1] is not None for s in list_traffic(outage)[:1])
 
 

@@ -48,8 +48,7 @@ def assess_change_fit(case: Case, suspect: Suspect) -> ChangeFit | None:
     refusing = total or [s for s in (failure.symptom, *(r.symptom for r in failure.stepped)) if s.is_refusal]
     if refusals and not all(s.is_refusal and not s.may_be_denial for s in refusing):
         return ChangeFit.REFUSALS
-    is_probed = failure.symptom.quantity is Quantity.AVAILABILITY  # A probe sends the same requests at any load.
-    is_counted = (total or is_probed or is_traffic_known(failure)) and failure.forwarded is None
+    is_counted = (total or is_traffic_known(failure)) and failure.forwarded is None
     if not is_counted or set(iter_change_caveats(case, failure, change)) - refusals:
         return None
     return ChangeFit.FITTING
