@@ -67,5 +67,7 @@ PROOF_TABLE: tuple[Row[Proof, WayBack], ...] = (
     Row(Proof.SEVERAL_DEPLOYMENTS, WayBack.UNKNOWN, Crossing.SEVERAL),
     Row(Proof.NO_PROOF, WayBack.UNKNOWN),
 )
-SERVING_PROOFS = frozenset({Proof.NEVER_SERVED, Proof.NEVER_STARTED, Proof.REFUSED_SETTING})
+SERVING_PROOFS = frozenset(
+    row.rule for row in PROOF_TABLE if {Crossing, OtherPods} <= {type(condition) for condition in row.conditions}
+)
 """The proofs which claim that the previous pods still serve."""

@@ -70,8 +70,8 @@ class OtherPods(Flag):
 
     SERVING = auto()
     """For a revert, they provide every replica, so no pod starts, and their requests succeed. Each voter reads the
-    last minute of all request metrics and probes that the workload and its callers have. For one pod, all its peers of
-    the same revision are ready."""
+    last minute of up to three request counters and one probe job, for the workload and for each caller. If there are
+    none, readiness decides. For one pod, all its peers of the same revision are ready."""
     SOME = auto()
     """For a revert, at least one is ready, and the requests succeed likewise."""
     OTHER = auto()
