@@ -112,11 +112,11 @@ class DiagnosisQueue:
 
 
 def wait_for_turn(view: View) -> Transition:
-    """Keep the Incident Pending and mark it Queued once, unless it already waits for another Incident."""
+    """Keep the Incident Pending and mark it Queued once, unless it already waits for an Incident, a tool or pods."""
     incident, draft = view.incident, Draft(view.incident, view.now)
     created = incident.metadata.creation_timestamp
     queued = any(condition.reason == Reason.QUEUED for condition in incident.status.conditions)
-    reported = queued or incident.status.cascade is not None
+    reported = queued or incident.status.cascade is not None or incident.status.deadline is not None
     if not reported and created is not None and view.now - created >= MIN_REPORTED_WAIT:
         draft.set(message=QUEUED_MESSAGE)
         draft.condition(ConditionType.RESOLVED, False, Reason.QUEUED, QUEUED_MESSAGE)

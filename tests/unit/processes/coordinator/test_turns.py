@@ -159,6 +159,12 @@ class TestWaiting:
         board.step(now=NOW + 6 * MIN_REPORTED_WAIT)
         assert (board.status.phase, board.status.message) == (Phase.DIAGNOSING, "gathering evidence")
 
+    def test_an_incident_that_waits_for_something_else_keeps_saying_so(self) -> None:
+        board = Board()
+        waiting = IncidentStatus(message="waiting for Helm", deadline=NOW + 100 * MIN_REPORTED_WAIT)
+        board.status = waiting
+        assert board.step(waits_seconds=2.0, now=NOW + MIN_REPORTED_WAIT).status == waiting
+
     async def test_the_coordinator_begins_so_many_and_the_rest_later(self) -> None:
         world = World(seed=1)
         world.add_namespace("shop")
