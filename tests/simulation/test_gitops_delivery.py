@@ -20,6 +20,7 @@ from incident_commander._processes.executor.gitops.requests import Requests
 from incident_commander._processes.executor.gitops.sources import _may_resume_unread
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.reasons import Reason
 from incident_commander.errors import ForgeRefused, Invalid, Refusal
 from incident_rehearsal._simulator.gitops import URL, SimulatedGitOps
 from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
@@ -189,6 +190,27 @@ def test_without_a_token_the_cluster_is_patched_and_the_next_commit_deploys(tool
     shop.run(120)
     shop.assert_converged(requests=0)
     assert "2.13.5" in str(shop.web.read()["spec"])
+
+
+@pytest.mark.parametrize("tool", [ARGO, FLUX])
+def test_without_a_token_a_fix_forward_does_not_wait_for_the_verification(tool, monkeypatch):
+    shop = build_shop_without_token(monkeypatch, tool=tool).reach(Phase.VERIFYING)
+    shop.release("web")
+    shop.run(45)
+    assert (shop.paused, "2.13.5" in str(shop.web.read()["spec"])) == (False, True)
+    shop.run(900)
+    assert (shop.web.is_healthy(), shop.pager.pages_opened) == (True, 0)
+
+
+@pytest.mark.parametrize("tool", [ARGO, FLUX])
+def test_a_commit_that_keeps_the_fault_pages_and_refutes_no_fix(tool, monkeypatch):
+    shop = build_shop_without_token(monkeypatch, tool=tool).reach(Phase.VERIFYING)
+    shop.git.push({"README.md": "Hello"}, "Add a README")
+    shop.run(900)
+    timeline = shop.incident.status.timeline
+    assert (shop.paused, bool(shop.pager.open)) == (False, True)
+    assert Reason.VERIFICATION_FAILED not in [entry.reason for entry in timeline]
+    assert any("because git revision" in entry.message for entry in timeline)
 
 
 @pytest.mark.parametrize("tool", [ARGO, FLUX])

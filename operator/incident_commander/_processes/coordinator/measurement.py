@@ -446,9 +446,12 @@ async def _check_step_in_place(cluster: Cluster, attempt: Attempt, step: StepRec
     if not applied:
         patched = current if step.verb is Verb.PATCH else None
         writer = find_reverting_manager(step, patched) if patched else None
-        if patched is None or is_undone(step, patched) is not None:
+        if attempt.pause and attempt.pause.revision:  # Even one that has the fault again is no failure of the fix.
+            message = f"git revision {attempt.pause.revision[:7]} changed {step.target} after {step.action}"
+        elif patched is None or is_undone(step, patched) is not None:
             return _build_revert_observation(f"{writer or 'another client'} reverted {step.action} on {step.target}")
-        message = f"{writer or 'another client'} changed {step.target} after {step.action}"
+        else:
+            message = f"{writer or 'another client'} changed {step.target} after {step.action}"
         starts_rollout = any(operation.path.startswith("/spec/template") for operation in step.operations)
         return replace(
             _build_change_observation(CheckResult.INCONCLUSIVE, message),

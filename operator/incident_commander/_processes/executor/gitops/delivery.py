@@ -271,8 +271,6 @@ class GitDelivery:
         request, held = attempt.pull_request, await self.pauses.find(pause.reconciler, attempt.id)
         if held is None or pause.revision or not attempt.has_drift:
             review = Review(ends=True, revision=pause.revision)
-        elif held[1].ends_at_next_revision and incident.status.phase is Phase.VERIFYING:
-            review = Review()  # A fault that returned now would be taken for the failure of the fix.
         else:
             review = await self.pauses.review(*held, request.merge_commit if request else "")
         pause = pause.model_copy(update={"revision": review.revision[:256], "waiting": review.waiting[:1024] or None})
