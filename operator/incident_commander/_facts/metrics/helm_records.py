@@ -8,7 +8,7 @@ import enum
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 from incident_commander._core.ports import Metrics, Query
@@ -19,7 +19,7 @@ ROLLBACK_DELAY = timedelta(seconds=30)
 """A tool that has given up starts its own rollback within this time."""
 MAX_PENDING = timedelta(minutes=15)
 """A release stays pending for ever if the Helm client is killed."""
-_STEP_SECONDS = 10
+_STEP_SECONDS = 5
 _NAME = re.compile(r"[-a-z0-9.]{1,63}")
 
 type Records = Mapping[int, Sequence[tuple[float, float]]]
@@ -40,9 +40,9 @@ async def read_records(
         return {}
     pattern = f"sh.helm.release.v1.{release}.v".replace(".", "[.]") + "[0-9]+"
     promql = f'max by (secret) ({SECRET_VERSION_METRIC}{{namespace="{namespace}",secret=~"{pattern}"}})'
-    steps = (max(wait, MAX_PENDING) + 2 * SCRAPE_LAG).total_seconds() // _STEP_SECONDS
+    earliest = (now - max(wait, MAX_PENDING) - 2 * SCRAPE_LAG).timestamp()
+    start = datetime.fromtimestamp(earliest - earliest % _STEP_SECONDS, UTC)  # Each poll then sees the same times.
     with suppress(MetricsUnavailable):
-        start = now - timedelta(seconds=steps * _STEP_SECONDS)
         series = await metrics.query_range(Query("helm_records", promql), start, now, _STEP_SECONDS) if metrics else ()
         current = (one for one in series if one.points and one.points[-1][0] > (now - SCRAPE_LAG).timestamp())
         return {int(one.labels["secret"].rpartition("v")[2]): one.points for one in current}
