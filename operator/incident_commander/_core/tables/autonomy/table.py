@@ -12,7 +12,7 @@ class Rule(Enum):
 
     HARM_ENDED = "The failure has ended, so a write could only do harm."
     REFUTED = "The failure has survived a restart, and new pods would be the same."
-    MILD_HARM = "The effect breaches none of the team's alerts, and is too small to take a change back for."
+    MILD_HARM = "The effect breaches none of the team's alerts, and is small or may be intended."
     UNSAFE_WAY_BACK = "The write may break more than it repairs."
     DOUBTFUL_WAY_BACK = "Something speaks against the write."
     PROTECTIVE_CHANGE = "The change may block requests on purpose."
