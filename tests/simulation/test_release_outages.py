@@ -99,6 +99,7 @@ async def test_one_failing_probe_of_two_needs_no_request_rate():
     await system.engine.run(seconds=180)
     (incident,) = system.incidents()
     assert (incident.status.phase, incident.status.plan.autonomy.rule) == (Phase.VERIFYING, "DeclaredFix")
+    assert "doubt" not in incident.status.hypotheses[0].facts
 
 
 @pytest.mark.slow
